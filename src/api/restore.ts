@@ -335,7 +335,7 @@ export const lineage = Type.Object(
 
 const backupUsers = choice(
   ['Asked', 'NoData', 'CreatedAgain', 'OnlyThenOn', 'Undo', 'OldMembers'],
-  'Why the users and roles of the restored data replace the present ones. Asked: by restoreUsers. NoData: no member had its data. CreatedAgain: the cluster was created again since the backup. OnlyThenOn: only the backup has authentication on. Undo: the restore that is undone had replaced them. OldMembers: the members run 0.10.0. Absent if the present ones stay.',
+  'Why the users and roles of the restored data replace the present ones. Asked: by restoreUsers. NoData: no member had its data. CreatedAgain: the cluster was created again since the backup. OnlyThenOn: only the backup has authentication on. Undo: the restore that is undone had replaced them. OldMembers: the members ran 0.10.0. Absent if the present ones stay.',
 );
 export type BackupUsersCause = Type.Static<typeof backupUsers>;
 

@@ -1,8 +1,8 @@
 {{- include "raftsman.checkValues" . -}}
 {{- $running := lookup "apps/v1" "Deployment" (include "raftsman.namespace" .) (include "raftsman.name" .) | default dict -}}
 {{- $installed := dig "metadata" "labels" "app.kubernetes.io/version" "" $running -}}
-{{- if regexMatch `^0\.[0-9]\.` $installed -}}
-{{- fail (printf "Raftsman %s is installed, and cannot be upgraded to this version directly. First upgrade to 0.10.0, which is commit 6fe5b63e. Wait until every cluster is UpToDate with that version: so unpin, resume and wake pinned, paused and hibernated ones. Then upgrade again. The steps are in docs/start/upgrade-notes.md#from-a-release-before-0100" $installed) -}}
+{{- if regexMatch `^0\.([0-9]|10)\.` $installed -}}
+{{- fail (printf "Raftsman %s is installed, and cannot be upgraded to this version directly. First upgrade to 0.11.0, which is commit c01cdc09. Wait until every cluster is UpToDate with that version: so unpin, resume and wake pinned, paused and hibernated ones. Then upgrade again. The steps are in docs/start/upgrade-notes.md#from-a-release-before-0110" $installed) -}}
 {{- end -}}
 apiVersion: apps/v1
 kind: Deployment

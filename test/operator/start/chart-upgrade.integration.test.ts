@@ -26,7 +26,7 @@ async function unpackChart(commit: string): Promise<string> {
   return folder;
 }
 
-test('an upgrade from before 0.10.0 is refused with advice, and works by way of the commit that it names', async () => {
+test('an upgrade from before 0.11.0 is refused with advice, and works by way of the commit that it names', async () => {
   const [helm, kubectl] = [await tool('helm'), await tool('kubectl')];
   const where = ['--kubeconfig', server.kubeconfig, '--namespace', await server.namespace('raftsman-system')];
   const upgrade = (clone: string) =>
@@ -40,13 +40,13 @@ test('an upgrade from before 0.10.0 is refused with advice, and works by way of 
     ]);
   const readImage = () => run(kubectl, ['get', 'deployment/raftsman', '--output=jsonpath={..image}', ...where]);
 
-  await upgrade(await unpackChart('4cd19480'));
+  await upgrade(await unpackChart('6fe5b63e'));
   const refusal = await upgrade(root).catch((error: Error) => error.message);
-  expect(refusal).toMatch(/Raftsman 0\.9\.0 is installed.*UpToDate.*pinned, paused and hibernated/);
-  expect(await readImage()).toContain('raftsman:0.9.0');
+  expect(refusal).toMatch(/Raftsman 0\.10\.0 is installed.*UpToDate.*pinned, paused and hibernated/);
+  expect(await readImage()).toContain('raftsman:0.10.0');
 
   await upgrade(await unpackChart(/which is commit (\w+)/.exec(refusal)![1]!));
-  expect(await readImage()).toContain('raftsman:0.10.0');
+  expect(await readImage()).toContain('raftsman:0.11.0');
   for (let again = 0; again < 2; again++) await upgrade(root);
   expect(await readImage()).toContain(`raftsman:${version}`);
 });

@@ -158,7 +158,7 @@ function updateOf(observed: ClusterObserved, facts: ClusterFacts, isFrozen: bool
       findQuotaTooSmall(cluster, children.statefulSet, members) ??
       findFatalLimit(cluster, members) ??
       findMemoryTooSmall(observed),
-    noted: formed && kept.length > 0 ? readVersionNotes(cluster, profile, kept) : undefined,
+    noted: formed && kept.length > 0 ? readVersionNotes(profile, kept) : undefined,
     replacesData: observed.replacement?.lineage !== undefined,
     now,
   });

@@ -120,7 +120,7 @@ function isComplete(members: readonly MemberObserved[], replicas: number, leads:
   return members.every(({ ready }) => ready) || (leads && wanted.length >= quorumOf(members.length));
 }
 
-function startOf({ cluster, children, store, replacement, settings }: ClusterObserved, formed: boolean): Start {
+function startOf({ cluster, children, store, replacement }: ClusterObserved, formed: boolean): Start {
   const { archive: replaces, until: last } = replacement?.lineage?.origin ?? {};
   // Members read `until` from their lineage. Only the container that fetches changes needs it as a flag.
   if (replaces && store)
@@ -145,7 +145,7 @@ function startOf({ cluster, children, store, replacement, settings }: ClusterObs
       },
     };
   const { key, checksum, until, changes, firstRevision } = restore;
-  const leaseLimit = leaseLimitOf(findFirstRules(children.statefulSet) ?? chooseFirstLeaseEnds(cluster, key, settings));
+  const leaseLimit = leaseLimitOf(findFirstRules(children.statefulSet) ?? chooseFirstLeaseEnds(cluster, key));
   const served = { owner: cluster, cluster, store, archive: restore };
   const server = needsServer(store) ? { ...served, name: nameServer(served) } : undefined;
   const archive = { store: reachStore(store, server?.name), key, checksum, until, changes };

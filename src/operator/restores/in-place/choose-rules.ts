@@ -1,7 +1,7 @@
 /** Decides once what the members do to the leases and users of the restored data. */
 import type { BackupUsersCause, RaftRestoreStatus } from '../../../api/restore.ts';
 import type { RestoreRules } from '../../../base/lineage.ts';
-import { chooseLeaseEnds, findUsersCause, followsRules } from '../../resources/replacement/restore-rules.ts';
+import { chooseLeaseEnds, findUsersCause } from '../../resources/replacement/restore-rules.ts';
 import type { WithCluster } from '../existing-cluster/existing-cluster.ts';
 import type { Goal } from './goal.ts';
 
@@ -10,9 +10,8 @@ export interface Decision extends Pick<RaftRestoreStatus, 'backupUsers'> {
 }
 
 export function chooseRules(observed: WithCluster, goal: Goal): Decision {
-  const { restore, target, settings } = observed;
-  const follows = followsRules(target, settings);
-  const leases = chooseLeaseEnds(target.spec, follows);
+  const { restore, target } = observed;
+  const leases = chooseLeaseEnds(target.spec);
   // After another restore or a loss, a lease may be absent although it never ended. Its keys may be all that a user
   // wants back.
   const isUnbroken = goal.origin.archive && restore.status?.archive?.clusterId === target.status?.clusterId;
@@ -20,13 +19,13 @@ export function chooseRules(observed: WithCluster, goal: Goal): Decision {
   const rules = {
     ...leases,
     ...(leases.endsLeasesUpTo && isUnbroken && { marksEndedLeases: true }),
-    ...(follows && backupUsers === undefined && { keepsUsers: true }),
+    ...(backupUsers === undefined && { keepsUsers: true }),
   };
   return { rules, ...(backupUsers && { backupUsers }) };
 }
 
 function findCause(observed: WithCluster, { origin }: Goal): BackupUsersCause | undefined {
-  const { restore, target, settings, replaced } = observed;
+  const { restore, target, replaced } = observed;
   const { lineage: present = 1, pastRestores = [] } = target.status ?? {};
   // Old revisions have no users of their own.
   if (origin.aside === present) return undefined;
@@ -34,7 +33,7 @@ function findCause(observed: WithCluster, { origin }: Goal): BackupUsersCause | 
   const replacing = pastRestores.find(({ from }) => from.lineage === origin.aside);
   const wasOn = origin.archive ? archive?.usersOn : replacing?.from.usersOn;
   const known = { wantsBackupUsers: restore.spec.target.cluster?.restoreUsers, undoOf: restore.spec.source.undoOf };
-  const cause = findUsersCause(target, { ...known, isOfEarlierCluster: archive?.ofEarlierCluster }, settings);
+  const cause = findUsersCause(target, { ...known, isOfEarlierCluster: archive?.ofEarlierCluster });
   // In doubt the present users stay.
   return cause ?? (wasOn && replaced?.usersOn === false ? 'OnlyThenOn' : undefined);
 }

@@ -5,17 +5,12 @@
 
 import type { RaftClusterStatus } from '../../../api/cluster.ts';
 import { targetName } from '../../../api/restore.ts';
-import { leaseLimitOf } from '../../../base/lineage.ts';
 import { adviseRestart, nameClients } from '../../resources/clients/affected-clients.ts';
 import { currentJob, expiries, remedy } from '../../resources/jobs/job-state.ts';
 import { jobNames } from '../../resources/names.ts';
 import { undoTime } from '../../resources/replacement/kept-aside.ts';
 import { isAbandonRecorded, recordAbandon } from '../../resources/replacement/lock.ts';
-import {
-  describeEndedKeys,
-  describeUsersRule,
-  OLD_MEMBERS_KEEP_LEASES,
-} from '../../resources/replacement/restore-rules.ts';
+import { describeEndedKeys, describeUsersRule } from '../../resources/replacement/restore-rules.ts';
 import { type Backward, hadNoData, type RestoreState } from '../../resources/replacement/restore-state.ts';
 import { describeUndo } from '../../resources/replacement/undo-words.ts';
 import { storeFor } from '../../resources/stores/store-readiness.ts';
@@ -154,13 +149,10 @@ function recordOrigin(underway: Underway): RestorePlan {
 }
 
 /** What the restore has done to leases, and to users unless they have stayed. */
-function describeRules({ restore, target, replacement }: Underway): string[] {
+function describeRules({ restore, replacement }: Underway): string[] {
   const { backupUsers, endedKeys } = restore.status ?? {};
-  const rules = replacement.lineage ?? {};
-  const isOld = target.spec.endLeasesOnRestore === undefined && leaseLimitOf(rules) === undefined;
   return [
-    ...describeEndedKeys(endedKeys, rules),
-    ...(isOld ? [OLD_MEMBERS_KEEP_LEASES] : []),
+    ...describeEndedKeys(endedKeys, replacement.lineage ?? {}),
     ...(backupUsers ? [`Users, roles and passwords ${describeUsersRule(backupUsers)}`] : []),
   ];
 }

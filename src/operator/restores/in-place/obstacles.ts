@@ -4,6 +4,7 @@ import { hasDamagedData, hasLostAllData, isExternal, quotaOf } from '../../../ap
 import { findCondition } from '../../../api/conditions.ts';
 import { targetName } from '../../../api/restore.ts';
 import { profileOf } from '../../../engines/register.ts';
+import { compareVersions, orderedVersion, parseVersion } from '../../../engines/versions.ts';
 import { quantity } from '../../../kube/quantity.ts';
 import { listVoters } from '../../health/majority.ts';
 import { wantsUsers } from '../../resources/clients/users-state.ts';
@@ -33,8 +34,8 @@ export function findInPlaceObstacle(observed: WithCluster, now: Date): Obstacle 
     };
   const { metadata, status } = target;
   if (metadata.unknownFields !== undefined) return { reason: 'SpecNotKnown', message: metadata.unknownFields };
-  const suspended = suspensionOf(target);
-  if (suspended) return suspended;
+  const halted = suspensionOf(target) ?? findOldImage(observed);
+  if (halted) return halted;
   if (!status?.formed || (status.lineage !== undefined && status.keptAside === undefined))
     return {
       reason: 'ClusterNotReady',
@@ -73,6 +74,25 @@ export function findInPlaceObstacle(observed: WithCluster, now: Date): Obstacle 
   return {
     reason: 'WaitingForOperation',
     message: `all members of ${cluster} would start with a change that no member has served with yet: the restore goes on once one does${way}`,
+  };
+}
+
+const OLDEST_MEMBER = '0.11.0';
+
+/** Older members ignore the rules for leases and users, so they would bring back withdrawn passwords unnoticed. */
+function findOldImage({ target: { metadata, spec, status }, settings }: WithCluster): Obstacle | undefined {
+  if (spec.engine.type !== 'Embedded') return undefined;
+  const old = [spec.engine.image ?? [], status?.image?.split(', ') ?? []].flat().find((image) => {
+    const tagged = parseVersion(orderedVersion({ image }, profileOf('Embedded')) ?? '');
+    // The operator's own image is this release, whatever its tag says.
+    return image !== settings.image && tagged && compareVersions(tagged, parseVersion(OLDEST_MEMBER)!) < 0;
+  });
+  if (old === undefined) return undefined;
+  const cure = old === spec.engine.image ? 'Remove spec.engine.image' : 'Let the operator update the members';
+  return {
+    reason: 'ClusterNotReady',
+    message: `RaftCluster "${metadata.name}" has the image ${old}, and a restore in place needs Raftsman ${OLDEST_MEMBER} or newer. ${cure}, and create another RaftRestore once status.image has changed. To have the data now, use spec.target.newCluster in another RaftRestore`,
+    isFinal: true,
   };
 }
 

@@ -209,11 +209,9 @@ export function listBeginners({ replaced, replacement: { lineage } }: Underway):
 /** After `etcdctl alarm disarm`. To take these data back would lose what clients were told is written. */
 export function hasTakenWrites(underway: Underway): boolean {
   const { lineage } = underway.replacement;
-  const { revision = Number.POSITIVE_INFINITY, endsLeases } = lineage ?? {};
-  // Members of 0.10.0 end each lease in a revision of its own. They still refuse to leave data whose alarm was ended
-  // (`reviveRefused`).
+  const { revision = Number.POSITIVE_INFINITY } = lineage ?? {};
   const isWritten = (present: number, member: ReplacedMember) =>
-    !endsLeases && present - countOwnRevisions(member, lineage) > revision;
+    present - countOwnRevisions(member, lineage) > revision;
   // Clients may reach a member that the operator cannot ask.
   return listBeginners(underway).some((member) => {
     const { status, isReady } = member;

@@ -30,12 +30,7 @@ import {
 import { memberNames } from '../../resources/names.ts';
 import { type Ancestor, withMarksCure } from '../../resources/pods/inheritance.ts';
 import { sizeRestoreTest } from '../../resources/pods/sizing.ts';
-import {
-  chooseLeaseEnds,
-  describeEndedKeys,
-  OLD_MEMBERS_MAY_FALL,
-  willFollowRules,
-} from '../../resources/replacement/restore-rules.ts';
+import { chooseLeaseEnds, describeEndedKeys } from '../../resources/replacement/restore-rules.ts';
 import { counted, listedMember } from '../../resources/words/units.ts';
 import { note } from '../../runtime/event-words.ts';
 import {
@@ -253,8 +248,7 @@ function proveWrite(observed: NewClusterObserved, archive: Archive, target: Live
       ...(revision === archived ? [] : [`Revisions continue from ${revision}`]),
       ...describeAppliedChanges(archive),
       ...(archive.changes ? ['Users and roles are those of the archive'] : []),
-      ...describeEndedKeys(endedKeys, chooseLeaseEnds(target.spec, true)),
-      ...(willFollowRules(target.spec, observed.settings) ? [] : [OLD_MEMBERS_MAY_FALL]),
+      ...describeEndedKeys(endedKeys, chooseLeaseEnds(target.spec)),
       ...(names === '' ? [] : [adviseRestart(names)]),
     ].join('. ');
     const status = restoreStatus(restore, [{ type: 'Complete', status: 'True', reason: 'Succeeded', message }], now, {

@@ -21,12 +21,7 @@ import { endsOf, obstacleOf } from '../../resources/pods/pods.ts';
 import { extendDeadline, recoveryDeadlinesMs } from '../../resources/replacement/deadlines.ts';
 import { isOfRecovery, lastLineageOf } from '../../resources/replacement/kept-aside.ts';
 import { holdsLock, lockedAgainst, releaseLock, takeLock } from '../../resources/replacement/lock.ts';
-import {
-  chooseLeaseEnds,
-  describeEndedKeys,
-  followsRules,
-  OLD_MEMBERS_KEEP_LEASES,
-} from '../../resources/replacement/restore-rules.ts';
+import { chooseLeaseEnds, describeEndedKeys } from '../../resources/replacement/restore-rules.ts';
 import { note } from '../../runtime/event-words.ts';
 import { REQUEUE_NOW } from '../../runtime/retry.ts';
 import { withSalt } from '../replacement/lineage-salt.ts';
@@ -144,10 +139,6 @@ function planWait(observed: RecoveryObserved, message: string, now: Date, reason
   };
 }
 
-/** Every recovery may lose writes. One of them may have passed a lock to another client. */
-const chooseRules = ({ settings }: RecoveryObserved, cluster: Live<RaftCluster>) =>
-  followsRules(cluster, settings) ? chooseLeaseEnds(cluster.spec, true) : {};
-
 function nextNumber({ recovery }: RecoveryObserved, { status }: Live<RaftCluster>): number {
   return Math.max(status?.lineage ?? 1, recovery.status?.replacement?.lineage?.number ?? 1) + 1;
 }
@@ -194,7 +185,7 @@ function goOnWith(
   const revision = raisedAbove(before.revision, Math.max(before.revision, cluster.status?.revision ?? 0));
   return recordStep(
     observed,
-    { step: 'Renewing', lineage: { ...lineage, revision, ...chooseRules(observed, cluster) }, before },
+    { step: 'Renewing', lineage: { ...lineage, revision, ...chooseLeaseEnds(cluster.spec) }, before },
     `${member} starts alone, with all that is in its log`,
     now,
     known,
@@ -410,7 +401,7 @@ function offerEarlierData(
     ...beginning,
     members: [member],
     origin,
-    ...chooseRules(observed, cluster),
+    ...chooseLeaseEnds(cluster.spec),
   };
   const message = `${member} starts alone, with the data that it has kept aside`;
   return recordStep(observed, { step: 'Renewing', lineage, before }, message, now, { ...left, best: member });
@@ -531,7 +522,7 @@ function renewSurvivor(
     ...beginningAt(raised, listLogEnds(observed, cluster), now),
     members: [member],
     origin: { aside: number, until: revision },
-    ...chooseRules(observed, cluster),
+    ...chooseLeaseEnds(cluster.spec),
   };
   const message = `${member} gets new IDs, so that members that come back do not take it for one of theirs`;
   return recordStep(
@@ -563,8 +554,7 @@ function letClientsIn(
     return planWait(observed, `clients are let in to ${member}${why}`, now);
   }
   const { mayLose, endedKeys } = recovery.status!;
-  const isOld = cluster.spec.endLeasesOnRestore !== false && leaseLimitOf(lineage) === undefined;
-  const leases = isOld ? [OLD_MEMBERS_KEEP_LEASES] : describeEndedKeys(endedKeys, lineage ?? {});
+  const leases = describeEndedKeys(endedKeys, lineage ?? {});
   const message = `RaftCluster "${cluster.metadata.name}" takes writes again, with the data of ${member} from revision ${lineage?.revision} on (may have lost: ${mayLose}). The other members join it next. ${[...leases, adviseRestart(nameClients(cluster.status?.clients))].join('. ')}`;
   const plan = planStatus(observed, { state: 'Growing', message }, now);
   return {

@@ -4,12 +4,12 @@ import type { ArchiveResult } from '../../../archives/contract/job-result.ts';
 import { restoredRevision } from '../../../archives/format/restored-revision.ts';
 import { raisedAbove } from '../../../base/lineage.ts';
 import { isLasting } from '../../resources/labels.ts';
-import { findUsersCause, isOfOwnName, willFollowRules } from '../../resources/replacement/restore-rules.ts';
+import { findUsersCause, isOfOwnName } from '../../resources/replacement/restore-rules.ts';
 import type { Archive, RestoreObserved, RestoreTarget } from '../restore-types.ts';
 import { isOfEarlierCluster } from './archive-fits.ts';
 
 export function describeForTarget(
-  { restore, target, settings, earlierRestores = [] }: RestoreObserved,
+  { restore, target, earlierRestores = [] }: RestoreObserved,
   receiver: RestoreTarget,
   result: ArchiveResult,
 ): Archive {
@@ -18,8 +18,7 @@ export function describeForTarget(
   const seen = Math.max(result.highestRevision ?? 0, ...earlierRestores.map(findFirstRevision));
   const first = raisedAbove(Math.max(1, revision), seen);
   const isRaised = isLasting(restore) && first > restoredRevision(revision);
-  if (!receiver.isInPlace || !target)
-    return isRaised && willFollowRules(receiver.spec, settings) ? { firstRevision: first } : {};
+  if (!receiver.isInPlace || !target) return isRaised ? { firstRevision: first } : {};
   return {
     ...(isRaised && { highestRevision: seen }),
     ...(users?.enabled && { usersOn: true }),
@@ -31,15 +30,11 @@ const findFirstRevision = ({ status }: RaftRestore): number =>
   status?.replacement?.lineage?.revision ?? status?.restored?.revision ?? 0;
 
 /** Whether it is known by now that the target gets the archive's users. */
-export function takesUsers(
-  { restore, target, settings }: RestoreObserved,
-  receiver: RestoreTarget,
-  facts: Archive,
-): boolean {
+export function takesUsers({ restore, target }: RestoreObserved, receiver: RestoreTarget, facts: Archive): boolean {
   if (!receiver.isInPlace || !target) return true;
   const known = {
     wantsBackupUsers: restore.spec.target.cluster?.restoreUsers,
     isOfEarlierCluster: facts.ofEarlierCluster,
   };
-  return findUsersCause(target, known, settings) !== undefined;
+  return findUsersCause(target, known) !== undefined;
 }

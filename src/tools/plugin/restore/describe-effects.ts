@@ -4,8 +4,6 @@ import {
   chooseLeaseEnds,
   describeUsersRule,
   findUsersCause,
-  followsRules,
-  OLD_MEMBERS_KEEP_LEASES,
   SHORT_LEASES,
 } from '../../../operator/resources/replacement/restore-rules.ts';
 import { counted } from '../../../operator/resources/words/units.ts';
@@ -40,11 +38,9 @@ export function describeEffects(
 }
 
 function describeLeases(cluster: RaftCluster): string {
-  const { endsLeases, endsLeasesUpTo } = chooseLeaseEnds(cluster.spec, true);
+  const { endsLeases, endsLeasesUpTo } = chooseLeaseEnds(cluster.spec);
   if (endsLeases) return 'all end, and their keys go. So locks and elections start again';
-  const changed = 'each one that loses or gains a key ends, and its keys go';
-  if (endsLeasesUpTo === undefined) return changed;
-  if (!followsRules(cluster)) return `${changed}. ${OLD_MEMBERS_KEEP_LEASES}`;
+  if (endsLeasesUpTo === undefined) return 'each one that loses or gains a key ends, and its keys go';
   return `those ${SHORT_LEASES} end, and so does each that loses or gains a key. Their keys go, so locks and elections start again`;
 }
 

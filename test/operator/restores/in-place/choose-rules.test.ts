@@ -1,7 +1,7 @@
 /** Which leases a restore in place ends, and whose users it leaves. */
 import { expect, test } from '@jest/globals';
 import { chooseRules } from '../../../../src/operator/restores/in-place/choose-rules.ts';
-import { clusterOf, settings } from '../../resources/objects.ts';
+import { clusterOf } from '../../resources/objects.ts';
 
 const short = { endsLeasesUpTo: 600 };
 const marks = { ...short, marksEndedLeases: true };
@@ -24,18 +24,6 @@ test.each<[string, Record<string, unknown>, object, (string | undefined)?]>([
   ['users of which no member has told', { archive: { usersOn: true } }, { ...marks, ...keeps }],
   ['the undo of a restore that kept the users', undone({ keptUsers: true }), { ...short, ...keeps }],
   ['the undo of a restore that replaced them', undone(), short, 'Undo'],
-  [
-    'a pin to 0.10.0 while a newer member answers',
-    { status: { image: 'r:0.10.0, r:0.11.0', versionsPercent: 1 } },
-    {},
-    'OldMembers',
-  ],
-  [
-    'a pin without a version, whose members are new',
-    { status: { image: 'r:own', versionsPercent: 1 } },
-    { ...marks, ...keeps },
-  ],
-  ['members of 0.10.0', { status: { image: 'raftsman:0.10.0' } }, {}, 'OldMembers'],
 ])('%s', (...[, { spec, status, archive, restoreUsers, undoOf, usersOn }, rules, backupUsers]) => {
   const target = clusterOf('c', spec as never, { clusterId: 'now', lineage: 2, ...(status as object) } as never);
   const restore = {
@@ -43,6 +31,6 @@ test.each<[string, Record<string, unknown>, object, (string | undefined)?]>([
     status: { archive: { clusterId: 'now', ...(archive as object) } },
   };
   const goal = { origin: undoOf ? { aside: 1 } : { archive: {} } };
-  const observed = { restore, target, settings, replaced: { usersOn } };
+  const observed = { restore, target, replaced: { usersOn } };
   expect(chooseRules(observed as never, goal as never)).toEqual({ rules, backupUsers });
 });

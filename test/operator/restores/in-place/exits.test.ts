@@ -256,7 +256,7 @@ describe('members that began with', () => {
   });
 
   test('different users end all leases again, and do not take their deleted keys for writes of a client', () => {
-    const ended = { ...runs, status: { ...answer, revision: restored.revision + 2 } };
+    const ended = { ...runs, status: { ...answer, revision: restored.revision + 1 } };
     const lineage = { ...restored, endsLeases: true };
     expect(comparing([386, 382, 386], 1, ended, lineage)).toMatchObject({
       next: 'Replacing',

@@ -118,6 +118,29 @@ describe('an archive of 80 MB is judged by the disks that its data will get', ()
   });
 });
 
+describe('members that would ignore the rules for leases and users', () => {
+  const judge = (engine: object, image: string, own: string = settings.image) =>
+    completeIn(look({ ...target({ engine }, { ...serving, image }), settings: { ...settings, image: own } }));
+
+  // biome-ignore format: a table
+  test.each([
+    ['a pin that has not reached the members', { image: 'r:0.10.0' }, 'r:0.12.0', /r:0\.10\.0.*Remove spec\.engine\.image/],
+    ['a pin with a digest', { image: 'r:v0.9.0@sha256:ab' }, 'r:v0.9.0@sha256:ab', /Remove spec\.engine\.image/],
+    ['an update that has not ended', {}, 'r:0.10.0, r:0.12.0', /r:0\.10\.0.*Let the operator update/],
+  ])('%s is refused', (_, engine, image, cure) => {
+    expect(judge(engine, image)).toMatchObject({ reason: 'Rejected', message: expect.stringMatching(cure) });
+  });
+
+  test.each([
+    ['the last release', { image: 'r:0.11.0' }, 'r:0.11.0', undefined],
+    ['a tag that is no version', { image: 'r:own' }, 'r:own', undefined],
+    ['the operator’s own image with a low tag', {}, 'own:0.1.0', 'own:0.1.0'],
+    ['an etcd with a low tag', { type: 'Etcd', image: 'own/etcd:0.1.0' }, 'own/etcd:0.1.0', undefined],
+  ])('%s is not', (_, engine, image, own) => {
+    expect(judge(engine, image, own)?.reason).toBe('Verifying');
+  });
+});
+
 describe('before the data of a cluster are replaced', () => {
   test.each<[string, Partial<AnyRestoreObserved>, string, RegExp]>([
     [

@@ -54,8 +54,7 @@ export function findUnfitSpec(
   const sentences = [
     `no member starts, because ${why}`,
     'The data are untouched. For another engine or mode, restore a snapshot into a new cluster',
-    `If members have already served with the present spec under Raftsman 0.7 or older, remove the annotation ${SERVED_WITH} from the claims`,
-    `Otherwise, set ${fields.filter(Boolean).join(' and ')} in your manifest`,
+    `To use these disks, set ${fields.filter(Boolean).join(' and ')} in your manifest`,
     'That cannot be edited, so apply the manifest again after this command, which keeps the disks',
   ];
   const removal = kubectlCommand('delete', cluster.kind, namedAs(cluster));

@@ -10,7 +10,6 @@ import type { RaftCluster } from '../../../../api/cluster.ts';
 import type { EngineProfile, VersionChange } from '../../../../engines/profile.ts';
 import { orderedVersion } from '../../../../engines/versions.ts';
 import type { PersistentVolumeClaim } from '../../../../kube/kinds.ts';
-import { advise } from '../../../resources/conditions/advice.ts';
 import type { Progress } from '../../../resources/conditions/progress-reasons.ts';
 import { DATA_VERSION } from '../../../resources/labels.ts';
 import type { MemberObserved } from '../members/cluster-members.ts';
@@ -23,8 +22,6 @@ export interface Noted {
   readonly versions: readonly string[];
   /** An image may have another version than its name says. */
   readonly images: readonly string[];
-  /** Removes notes that are out of date. */
-  readonly dropCommand: string;
 }
 
 const FROM = ' from ';
@@ -48,18 +45,13 @@ export function buildVersionNote(
   return note === has ? undefined : note;
 }
 
-export function readVersionNotes(
-  { metadata: { namespace = 'default' } }: RaftCluster,
-  profile: Rules,
-  disks: readonly PersistentVolumeClaim[],
-): Noted {
-  const noting = disks.filter(({ metadata }) => metadata.annotations?.[DATA_VERSION] !== undefined);
-  const notes = noting.map(({ metadata }) => metadata.annotations![DATA_VERSION]!.split(FROM));
-  const names = noting.map(({ metadata }) => metadata.name).sort();
+export function readVersionNotes(profile: Rules, disks: readonly PersistentVolumeClaim[]): Noted {
+  const notes = disks
+    .flatMap(({ metadata }) => metadata.annotations?.[DATA_VERSION] ?? [])
+    .map((note) => note.split(FROM));
   return {
     versions: [...new Set(notes.flatMap(([versions = '']) => versions.split(', ')))].filter(profile.isVersion).sort(),
     images: [...new Set(notes.flatMap(([, image]) => image ?? []))],
-    dropCommand: `kubectl annotate pvc -n ${namespace} ${names.join(' ')} ${DATA_VERSION}-`,
   };
 }
 
@@ -99,16 +91,8 @@ export function planFirstVersion(
     `no member starts: the disks hold data of ${ran.join(', ')}, and ${explainWait(changes, target ?? image)}`,
     `Put spec.engine back as it was: set spec.engine.${field}. Change it again once the cluster is ready`,
   ];
-  return { refused: refuseVersion(sentences.join('. '), isSure ? undefined : noted) };
+  return { refused: { reason: 'VersionRefused', message: sentences.join('. ') } };
 }
-
-/** `noted`: given if the refusal rests on the disks' notes, which may be out of date. */
-export const refuseVersion = (why: string, noted: Noted | undefined): Progress => ({
-  reason: 'VersionRefused',
-  ...(noted
-    ? advise(`${why}. If Raftsman 0.6 has changed the version since the disks noted it`, noted.dropCommand)
-    : advise(why)),
-});
 
 function explainWait(changes: readonly VersionChange[], to: string): string {
   const refusal = changes.find((change) => change.kind === 'refused');

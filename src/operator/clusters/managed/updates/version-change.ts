@@ -9,7 +9,7 @@ import {
 } from '../../../resources/backups/snapshot-first.ts';
 import type { Progress, ProgressReason } from '../../../resources/conditions/progress-reasons.ts';
 import { BEFORE_VERSION } from '../../../resources/labels.ts';
-import { type Noted, refuseVersion } from './data-version.ts';
+import type { Noted } from './data-version.ts';
 
 /** What is known of one member's version. */
 export interface MemberVersion {
@@ -63,8 +63,7 @@ export function planVersion(input: VersionInput): VersionPlan {
   const running = noted?.versions ?? reported;
   const changes = target === undefined ? [] : running.map((from) => profile.versionChange(from, target, running));
   const refusal = changes.find((change) => change.kind === 'refused');
-  if (refusal)
-    return { kind: 'refused', waiting: refuseVersion(`${refusal.reason}: the members stay as they are`, noted) };
+  if (refusal) return refused('VersionRefused', `${refusal.reason}: the members stay as they are`);
   const back = changes.find((change) => change.kind === 'downgrade');
   if (back && formed) return downgrade(input, running.join(', '), target!, back.to);
   // Once a member runs the new version, it is too late for a snapshot before it.

@@ -64,7 +64,6 @@ describe('a cluster that is created again on its disks', () => {
     expect(changes).toEqual([]);
     expect(progressing).toMatchObject({ reason, message: expect.stringMatching(words) });
     expect(progressing?.message).toMatch(/: kubectl delete raftcluster c( -n default)?$/);
-    expect(progressing?.message).toContain(`remove the annotation ${NOTE}`);
   });
 
   const owned = (disk: ReturnType<typeof noted>) => ({

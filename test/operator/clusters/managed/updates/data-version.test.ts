@@ -99,10 +99,6 @@ describe('a cluster that is created again on its disks', () => {
     const { image: started, progressing } = again(note, engine);
     expect(started).toBeUndefined();
     expect(progressing).toMatchObject({ reason: 'VersionRefused', message: expect.stringMatching(words) });
-    // An earlier operator may have updated the members since.
-    expect(progressing?.message).toContain(
-      `kubectl annotate pvc -n default data-c-0 data-c-1 data-c-2 ${DATA_VERSION}-`,
-    );
   });
 
   test('a cluster that has only lost its StatefulSet goes by its status, which is never out of date', () => {
@@ -127,7 +123,6 @@ describe('a cluster that has lost its status, and whose members do not answer ye
   test('keeps its template, and refuses what etcd does not allow', () => {
     const { image: kept, progressing } = lost('3.5.16', '3.5.16', '3.6.18');
     expect([kept, progressing?.reason]).toEqual([image('3.5.16'), 'VersionRefused']);
-    expect(progressing?.message).toContain(`${DATA_VERSION}-`);
   });
 
   test('takes the snapshot before an update that is allowed, and keeps its template until then', () => {
