@@ -48,7 +48,7 @@ import { benchVault } from './vault.ts';
 const root = join(import.meta.dirname, '../..');
 const usage = `usage: bench.ts [puts] [cpu] [memory] [sizes] [ranges] [streams] [join] [pause] [convert] [archive] [vault] [undo] [life] [idle] [crowd]
                 [get] [history] [questions] [keys] [follow] [follow-idle] [rebuild] [busy] [week] [foreign] [thousand] [recover] [undelete] [cloud-disk] [network] [restart] [cloud-jobs]
-                [moment] [moment-released] [serving] [stalls]
+                [moment] [serving] [stalls]
                 [--rounds N] [--engine Embedded|Etcd]      (all but cpu, 5 rounds, both engines)
                 [--etcd VERSION]                           (${usualPeer}; one of ${etcdVersions.join(', ')})
                 [--measure NAME,NAME]                      (of life: ${measureNames.join(', ')})
@@ -77,7 +77,6 @@ Three embedded members beside three of etcd, in turn, with the same flags:
   recover   processor time, seconds and disk reads to save, verify, restore and compare 600 MB, beside etcdctl, zstd and etcdutl;
             a new member and a restart. Once more with the limits of cloud-disk and a distant bucket (root, zstd)
   moment    bytes read and written, and processor time, of a restore of 600 MB to a time, beside zstd and etcdutl (root, zstd)
-  moment-released  the same with Gzip, and its seconds beside those of the last release (root)
   archive   archives written and verified, beside HashiCorp's raft-snapshot: 512 MB that shrink, and 512 that hardly do;
             etcdctl snapshot save of a member of ours beside that of an etcd
   convert   a snapshot of etcdctl of 200 MB and one of 2 GB become archives, beside etcdutl snapshot restore and sha256sum
@@ -189,9 +188,7 @@ const benchmarks: Readonly<Record<string, Benchmark>> = {
   rebuild: (rounds, engines) => benchRebuild(rounds, engines),
   busy: benchBusy,
   recover: (rounds, _engines, _measures, keys = KEYS) => benchRecover(rounds, keys * 0.003),
-  moment: (rounds, engines, _measures, keys = KEYS) => benchMoment('byHand', rounds, engines, Math.round(keys * 0.003)),
-  'moment-released': (rounds, engines, _measures, keys = KEYS) =>
-    benchMoment('released', rounds, engines, Math.round(keys * 0.003)),
+  moment: (rounds, engines, _measures, keys = KEYS) => benchMoment(rounds, engines, Math.round(keys * 0.003)),
   week: (rounds, engines) => benchWeek(rounds, engines),
   life: benchLife,
   idle: (_rounds, engines) => benchIdle(engines),

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { startAzurite } from '../../test/archives/stores/azure/azurite.ts';
 import { startFakeGcs } from '../../test/archives/stores/gcs/fake-gcs.ts';
 import { startGoogleTokens } from '../../test/archives/stores/gcs/google-tokens.ts';
-import { released } from '../../test/e2e/released.ts';
-import { programAt } from '../../test/member/released-program.ts';
+import { releasedProgram } from '../../test/member/released-program.ts';
+import { released } from '../../test/setup/last-release.ts';
 import { cloudJobs } from './figures.ts';
 import { judge, type Verdict } from './limits.ts';
 import { type Pods, placeIn, prefix, runJob, startMember, withFolder } from './pod-processes.ts';
@@ -38,7 +38,7 @@ async function saveAndVerify(cloud: keyof typeof emulators, url: string, program
 }
 
 async function compare(cloud: keyof typeof emulators, url: string, rounds: number): Promise<Verdict[]> {
-  const programs = [undefined, await programAt(released.commit)] as const;
+  const programs = [undefined, await releasedProgram()] as const;
   const pairs = await inTurn(programs, rounds, (program) => saveAndVerify(cloud, url, program));
   const megabytes = Math.round(pairs[0]!.ours.save.result.sizeBytes / 1e6);
   return (['save', 'verify'] as const).map((verb) => {

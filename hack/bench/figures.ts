@@ -325,7 +325,6 @@ export const moment = eachEngine((engine) => ({
   readBytes: promise(`${engine}, bytes that a restore to a time reads, to the data`, 'at most', 7.5, eachPass),
   writtenBytes: promise(`${engine}, bytes that it writes, to the data`, 'at most', 3.5, eachPass),
   byHand: aim(`${engine}, processor time of a restore to a time, to the way by hand`, 2.5),
-  released: aim(`${engine}, seconds of a restore to a time, to those of 0.6.0`, 0.6),
 }));
 
 const notWithTheWeek = 'a restore reads only the changes behind its snapshot';

@@ -1,8 +1,6 @@
-/** What a restore to a time costs in all its pods, with one member: beside the way by hand, or beside 0.6.0. */
+/** What a restore to a time costs in all its pods, with one member, beside the way by hand. */
 
 import { join } from 'node:path';
-import { beforeSeeds } from '../../test/e2e/released.ts';
-import { programAt } from '../../test/member/released-program.ts';
 import { writeChangeObjects } from './archived-changes.ts';
 import type { EngineName } from './bare.ts';
 import { withConfinements } from './confine.ts';
@@ -16,8 +14,6 @@ import { median, row, title } from './table.ts';
 
 /** Of 1 KiB each: a fiftieth of the data. */
 const CHANGES_PER_MEGABYTE = 20;
-
-type Peer = 'byHand' | 'released';
 
 interface Backup {
   readonly pods: Pods;
@@ -50,27 +46,27 @@ async function backUp(pods: Pods, folder: string, megabytes: number): Promise<Ba
   return { pods, stateBytes, job: ['moment', `--prefix=${prefix}`, `--time=${new Date(time + 990).toISOString()}`] };
 }
 
-export const benchMoment = (peer: Peer, rounds: number, engines: readonly EngineName[], megabytes: number) =>
+export const benchMoment = (rounds: number, engines: readonly EngineName[], megabytes: number) =>
   withFolder((folder) =>
     withConfinements(async (confine) => {
       const setting = new Setting(confine, 'jobMemory');
-      const compression = peer === 'byHand' ? 'Zstd' : 'Gzip';
-      const restorePeer = await (peer === 'byHand'
-        ? prepareByHand(setting, folder, megabytes)
-        : prepareReleased(setting));
+      const restorePeer = await prepareByHand(setting, folder, megabytes);
       const verdicts: Verdict[] = [];
-      title(`A restore of ${megabytes} MB to a time, with ${compression}: medians of ${rounds}`);
+      title(`A restore of ${megabytes} MB to a time, with Zstd: medians of ${rounds}`);
       row(''.padEnd(20), 'processor s', 'seconds', 'times read', 'written');
       for (const engine of engines) {
         const own = join(folder, engine);
-        const store = { ...storeIn(own), RAFTSMAN_STORE: JSON.stringify({ volume: { claimName: 'c' }, compression }) };
+        const store = {
+          ...storeIn(own),
+          RAFTSMAN_STORE: JSON.stringify({ volume: { claimName: 'c' }, compression: 'Zstd' }),
+        };
         const backup = await backUp({ engine, store, wrap: setting.wrap }, own, megabytes);
         setting.costs.clear();
         for (let round = 0; round < rounds; round++) {
           await setting.measure(engine, () => restoreAndCompare(setting, backup.pods, backup.job));
-          await setting.measure(peer === 'byHand' ? 'by hand' : beforeSeeds.version, () => restorePeer(backup));
+          await setting.measure('by hand', () => restorePeer(backup));
         }
-        verdicts.push(...report(peer, setting, backup));
+        verdicts.push(...report(setting, backup));
       }
       return verdicts;
     }),
@@ -85,18 +81,13 @@ async function prepareByHand(setting: Setting, folder: string, megabytes: number
   return ({ pods }: Backup) => restoreByHand(setting, { ...pods, engine: 'Etcd' }, saved);
 }
 
-async function prepareReleased(setting: Setting) {
-  const program = await programAt(beforeSeeds.commit);
-  return ({ pods, job }: Backup) => restoreAndCompare(setting, { ...pods, program }, job);
-}
-
-function report(peer: Peer, { costs }: Setting, { pods, stateBytes }: Backup): Verdict[] {
+function report({ costs }: Setting, { pods, stateBytes }: Backup): Verdict[] {
   for (const [name, rounds] of costs) {
     const of = (figure: keyof Cost, unit = 1) => (median(rounds.map((one) => one[figure])) / unit).toFixed(1);
     row(name.padEnd(20), of('processor'), of('seconds'), of('readBytes', stateBytes), of('writtenBytes', stateBytes));
   }
   const [ours = [], theirs = []] = costs.values();
-  const [limits, figure] = [moment[pods.engine], peer === 'byHand' ? 'processor' : 'seconds'] as const;
+  const limits = moment[pods.engine];
   return [
     ...(['readBytes', 'writtenBytes'] as const).map((bytes) =>
       judge(
@@ -105,8 +96,8 @@ function report(peer: Peer, { costs }: Setting, { pods, stateBytes }: Backup): V
       ),
     ),
     judge(
-      limits[peer],
-      ours.map((one, round) => one[figure] / theirs[round]![figure]),
+      limits.byHand,
+      ours.map((one, round) => one.processor / theirs[round]!.processor),
     ),
   ];
 }

@@ -24,7 +24,7 @@ export interface Pods {
   readonly engine: EngineName;
   /** The variables that name the store. */
   readonly store: NodeJS.ProcessEnv;
-  /** The main.mjs that Jobs and embedded members run, if it is that of another release. */
+  /** The main.mjs that Jobs run, if it is that of the last release. */
   readonly program?: string;
   /** Gives a command the limits of its pod. */
   readonly wrap?: (pod: 'job' | 'member', command: readonly string[]) => readonly string[];
@@ -44,8 +44,8 @@ export async function withFolder<T>(use: (folder: string) => Promise<T>): Promis
   }
 }
 
-export const commandOf = async (engine: EngineName, program?: string): Promise<readonly [string, ...string[]]> =>
-  engine === 'Etcd' ? [await peerTool('etcd')] : [process.execPath, program ?? (await bundle()).main, 'node'];
+export const commandOf = async (engine: EngineName): Promise<readonly [string, ...string[]]> =>
+  engine === 'Etcd' ? [await peerTool('etcd')] : [process.execPath, (await bundle()).main, 'node'];
 
 let bundled: Promise<{ main: string; env: NodeJS.ProcessEnv }> | undefined;
 
@@ -103,12 +103,12 @@ export async function placeIn(folder: string): Promise<MemberPlace> {
 
 /** `more` can replace the flags of a cluster of one. */
 export async function startMember(
-  { engine, wrap, program }: Pods,
+  { engine, wrap }: Pods,
   { dataDir, url, peer }: MemberPlace,
   more: readonly string[] = [],
 ) {
   const plain = [
-    ...(await commandOf(engine, program)),
+    ...(await commandOf(engine)),
     ...[
       '--name=m',
       `--data-dir=${dataDir}`,
@@ -156,12 +156,11 @@ export const restore = (
     const [{ engine }, place] = [pods, await placeIn(folder)];
     const fetched = join(place.dataDir, 'fetched');
     if (engine === 'Embedded') mkdirSync(place.dataDir);
-    const unlessReleased = (...flags: string[]) => (pods.program === undefined ? flags : []);
     const ofMoment = firstJob[0] === 'moment' ? [compactAbove, ...(engine === 'Embedded' ? ['--sum'] : [])] : [];
-    const first = await runJob(pods, [...firstJob, `--engine=${engine}`, ...unlessReleased(...ofMoment)]);
+    const first = await runJob(pods, [...firstJob, `--engine=${engine}`, ...ofMoment]);
     const { key, checksum, changes, revision } = first.result;
     const archive = [`--key=${key}`, `--checksum=${checksum}`];
-    if (changes) archive.push(`--changes=${changes.folder}`, `--until=${revision}`, ...unlessReleased(compactAbove));
+    if (changes) archive.push(`--changes=${changes.folder}`, `--until=${revision}`, compactAbove);
     let disk = 0;
     const look = (pid: number) => {
       disk = Math.max(disk, diskBytesOf(pid, folder) / MIB);
@@ -175,7 +174,7 @@ export const restore = (
     const flags = [
       `--restore-archive=${fetched}`,
       '--restore-archive-once',
-      ...unlessReleased('--restore-archive-verified'),
+      '--restore-archive-verified',
       ...(changes ? [`--restore-until=${revision}`] : []),
     ];
     await using member = await startMember(pods, place, engine === 'Etcd' ? [] : flags);

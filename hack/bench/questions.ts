@@ -2,8 +2,8 @@
 import { readdirSync, readlinkSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { EtcdClient } from '../../src/etcd/client.ts';
-import { released } from '../../test/e2e/released.ts';
-import { programAt } from '../../test/member/released-program.ts';
+import { releasedProgram } from '../../test/member/released-program.ts';
+import { released } from '../../test/setup/last-release.ts';
 import { mainFile } from '../../test/setup/program.ts';
 import { fill } from './database.ts';
 import { questions } from './figures.ts';
@@ -24,7 +24,7 @@ type Costs = Record<'time' | 'peak' | 'files', number[]>;
 type Cost = Record<keyof Costs, number>;
 
 export async function benchQuestions(rounds: number, etcdctl: string): Promise<readonly Verdict[]> {
-  const programs = [mainFile, await programAt(released.commit)] as const;
+  const programs = [mainFile, await releasedProgram()] as const;
   const folder = temporaryFolder('raftsman-bench-questions-');
   title(`raftsman archive get, beside ${released.version}: medians of ${rounds}`);
   row('', 'seconds', released.version, 'MiB', released.version, 'files, MB', released.version);

@@ -48,11 +48,8 @@ const APPLETS = [
 export async function baseFiles(busybox: string): Promise<ImageFile[]> {
   const node = realpathSync(process.execPath);
   const loaded = parseLdd(await run('ldd', [node]));
-  // The public image has all of the C library. Nomad loads its resolver in a restore test, and the build of 0.6.0 loads
-  // librt.
-  const more = loaded
-    .filter((path) => path.endsWith('/libc.so.6'))
-    .flatMap((path) => ['libresolv.so.2', 'librt.so.1'].map((name) => join(path, '..', name)));
+  // The public image has all of the C library. Nomad loads its resolver in a restore test.
+  const more = loaded.filter((path) => path.endsWith('/libc.so.6')).map((path) => join(path, '..', 'libresolv.so.2'));
   const libraries = placeLibraries([...new Set([...loaded, ...more])]);
   const folders = [
     '/tmp',

@@ -9,8 +9,8 @@ import { type KubernetesMinor, readyKubernetes } from '../../hack/kubernetes/par
 import { toStderr } from '../../hack/kubernetes/progress.ts';
 import { unpackPackages } from '../../hack/kubernetes/ready.ts';
 import type { Manifest } from '../../src/api/kinds.ts';
-import { released } from '../e2e/released.ts';
 import { newFolder } from '../setup/folder.ts';
+import { released } from '../setup/last-release.ts';
 import { patienceMs, until } from '../setup/until.ts';
 import { examples } from './manifests.ts';
 import { findWrongAnswers } from './wrong-answers.ts';

@@ -10,6 +10,7 @@ import { s3 } from '../../hack/kubernetes/s3.ts';
 import type { Part } from '../../hack/kubernetes/sandbox.ts';
 import type { RaftCluster } from '../../src/api/cluster.ts';
 import { progressPort } from '../../src/engines/member-containers.ts';
+import { released } from '../setup/last-release.ts';
 import { patienceMs, until } from '../setup/until.ts';
 import { untilArchived, watchArchiving } from './archiving.ts';
 import { differences, readData, type Written, writeData } from './data.ts';
@@ -29,7 +30,6 @@ import {
 } from './namespace.ts';
 import { withOperator } from './operator.ts';
 import { newPluginUser, type PluginUser } from './plugin-user.ts';
-import { released } from './released.ts';
 import { image } from './setup.ts';
 import { onCluster } from './target.ts';
 import { localNode } from './theirs/local.ts';

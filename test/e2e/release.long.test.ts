@@ -20,6 +20,7 @@ import { version } from '../../src/base/version.ts';
 import { cloneRepository, commitWorkTree, isolateTools, makeRelease, newKeys } from '../hack/release/clone.ts';
 import { type Gate, openGate } from '../hack/release/gate.ts';
 import { newFolder } from '../setup/folder.ts';
+import { released } from '../setup/last-release.ts';
 import { patienceMs, until } from '../setup/until.ts';
 import { differences, readData, writeData } from './data.ts';
 import { install, operatorReady, systemNamespace } from './install.ts';
@@ -27,7 +28,7 @@ import { anywhere, example, kubeconfig, localName, newNamespace, ready, removeNa
 import { localValues, nothingWasRefused, operatorImage, release, withoutRaftsman } from './operator.ts';
 import { Reader, recipe, withoutBuild } from './pages.ts';
 import { followReadme } from './readme.ts';
-import { bringReleased, released } from './released.ts';
+import { bringReleased } from './released.ts';
 import { expectSmallImage } from './small-image.ts';
 import { onCluster } from './target.ts';
 import { followTutorial } from './tutorial.ts';

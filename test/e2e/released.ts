@@ -1,4 +1,4 @@
-/** The release that users upgrade from. Its chart and its image come from the history of this repository. */
+/** The last release on a node. Its chart and its image come from the history of this repository. */
 import { existsSync, renameSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { baseArchive } from '../../hack/kubernetes/base-image.ts';
@@ -8,18 +8,8 @@ import { versions } from '../../hack/kubernetes/parts.ts';
 import { cacheRoot } from '../../hack/kubernetes/places.ts';
 import { toStderr } from '../../hack/kubernetes/progress.ts';
 import { newFolder } from '../setup/folder.ts';
+import { released } from '../setup/last-release.ts';
 import { localName, root } from './namespace.ts';
-
-export const released = { version: '0.11.0', commit: 'c01cdc09' } as const;
-
-/** The last release that does not try encryption keys on archives. */
-export const beforeKeyTrials = { version: '0.8.0', commit: '48980d62' } as const;
-
-/** The last release whose pods do not check their namespace. */
-export const beforeGuards = { version: '0.7.0', commit: '1bf85c52' } as const;
-
-/** The release with which the benchmark compares a restore to a time. */
-export const beforeSeeds = { version: '0.6.0', commit: '7906b834' } as const;
 
 /**
  * `spec.engine` for a cluster that meets a release. That has an older etcd as its default, whose image the node lacks.
@@ -34,13 +24,8 @@ export interface Released {
 /**
  * Loads the release's image into the node. It is built from the release's own Dockerfile, once, and stays in the cache.
  */
-export async function bringReleased({
-  version,
-  commit,
-}: {
-  version: string;
-  commit: string;
-} = released): Promise<Released> {
+export async function bringReleased(): Promise<Released> {
+  const { version, commit } = released;
   const progress = toStderr();
   const folder = newFolder();
   const sources = join(newFolder(), 'sources.tar');

@@ -1,13 +1,14 @@
 /** Restores across a change of the operator's version: what the last release began is finished and undone. */
 
 import { afterEach, expect, test } from '@jest/globals';
+import { released } from '../setup/last-release.ts';
 import { patienceMs } from '../setup/until.ts';
 import { install } from './install.ts';
 import type { Kubectl } from './kubectl.ts';
 import type { LiveCluster } from './live-cluster.ts';
 import { newNamespace, removeNamespace } from './namespace.ts';
 import { localValues, release, withoutRaftsman } from './operator.ts';
-import { bringReleased, released } from './released.ts';
+import { bringReleased } from './released.ts';
 import { expectData, keepPods, newCluster, orderRestore, outcomeOf, runRestore, writeBatch } from './restoring.ts';
 import { image } from './setup.ts';
 

@@ -4,13 +4,14 @@
  */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { version } from '../../src/base/version.ts';
-import { patienceMs } from '../setup/until.ts';
+import { released } from '../setup/last-release.ts';
+import { patienceMs, until } from '../setup/until.ts';
 import { install, operatorReady } from './install.ts';
 import type { Kubectl } from './kubectl.ts';
 import { example, kubeconfig, newNamespace, removeNamespace } from './namespace.ts';
 import { localValues, operatorImage, release, withoutRaftsman } from './operator.ts';
 import { Reader, recipe, withoutBuild } from './pages.ts';
-import { bringReleased, type Released, released } from './released.ts';
+import { bringReleased, type Released } from './released.ts';
 import { image } from './setup.ts';
 import { Upgraded } from './upgraded.ts';
 
@@ -36,6 +37,8 @@ test(`an upgrade from ${released.version} loses no acknowledged write of either 
     await each((one) => one.begin());
     expect(await operatorImage()).toBe(old.image);
     expect((await each((one) => one.images())).flat()).toEqual(Array(6).fill(expect.arrayContaining([old.image])));
+    const isUpToDate = new RegExp(`^${kubectl.namespace} .* UpToDate +${old.image}$`, 'm');
+    await until('the upgrade may begin', async () => isUpToDate.test(await reader.type(recipe('list-updates'))));
     await reader.type(recipe('copy-plugin'));
     expect(await pluginVersion()).toContain(released.version);
 

@@ -12,15 +12,12 @@ import { patientClient } from '../etcd/client.ts';
 import { patienceMs, until } from '../setup/until.ts';
 import { findFollowPod, policyWithChanges, untilArchived } from './archiving.ts';
 import { differences, digest, type KeyValue, readData, writeData } from './data.ts';
-import { install } from './install.ts';
 import type { Kubectl } from './kubectl.ts';
 import { LiveCluster } from './live-cluster.ts';
-import { anywhere, example, kubeconfig, newNamespace, removeNamespace } from './namespace.ts';
-import { localValues, release, withOperator, withoutOperator } from './operator.ts';
+import { anywhere, example, newNamespace, removeNamespace } from './namespace.ts';
+import { withOperator, withoutOperator } from './operator.ts';
 import { Reader, recipe } from './pages.ts';
 import { newPluginUser } from './plugin-user.ts';
-import { beforeGuards, bringReleased } from './released.ts';
-import { image } from './setup.ts';
 import { type Backup, idleWorkload, Velero } from './velero.ts';
 import { type Acknowledged, WRITTEN, Writers } from './writers.ts';
 
@@ -199,79 +196,6 @@ async function expectHarmless(
 }
 
 const listArchives = ({ kubectl }: Production) => velero.listBucket(`${kubectl.namespace}/`);
-const keyOf = (line: string) => line.split(' ')[0];
-
-describe(`a backup that was made under ${beforeGuards.version}, beside a production that has been upgraded since`, () => {
-  let production: Production;
-  let backup: Backup;
-  let archives: string[];
-
-  beforeAll(async () => {
-    const old = await bringReleased(beforeGuards);
-    await install({ ...release(), ...old, values: localValues }, patienceMs);
-    production = await startProduction('upgraded', ['Embedded']);
-    const [cluster] = production.clusters as [LiveCluster];
-    const runs = async (wanted: string) =>
-      (await cluster.pods()).filter(({ spec }) => spec?.containers?.[0]?.image === wanted).length === 3;
-    expect(await runs(old.image)).toBe(true);
-    await whileWriting(production, async () => {
-      backup = await velero.backUp('old', production.clusters);
-    });
-    await suspendBackups(production);
-    const last = await bringReleased();
-    await install({ ...release(), ...last, values: localValues }, patienceMs);
-    const reader = await Reader.of(kubeconfig());
-    const isUpToDate = new RegExp(`${cluster.name} +UpToDate +${last.image}$`, 'm');
-    await cluster.until(`to run ${last.image}`, SETUP_MS, async () =>
-      isUpToDate.test(await reader.type(recipe('list-updates'))),
-    );
-    reader.leave();
-    await withOperator();
-    await cluster.until(`to run ${image}`, SETUP_MS, () => runs(image));
-    archives = await listArchives(production);
-  }, SETUP_MS);
-  afterAll(() => endProduction(production), patienceMs);
-
-  test('a restore into a second namespace costs no write and no election, and no archive', async () => {
-    const after = await expectHarmless(production, backup, 'old-staging', ({ namespace }) =>
-      velero.restoreWithVolumes(backup, namespace),
-    );
-    // The Jobs in such a backup have no guard, and may write before the operator deletes them.
-    expect(after.map(keyOf)).toEqual(expect.arrayContaining(archives.map(keyOf)));
-  });
-
-  test('production keeps its connections while the copied members run, and no operator stops them', async () => {
-    await expectHarmless(production, backup, 'old-unattended', ({ namespace }) =>
-      withoutOperator(async () => {
-        await velero.restoreWithVolumes(backup, namespace);
-        for (const member of backup.members) await untilLogged(production.kubectl, member, /names no process ID/);
-        await delay(WATCH_MS);
-      }),
-    );
-  });
-
-  test('a restore into the same namespace has the data on this version, after the cluster has hibernated', async () => {
-    const { kubectl } = production;
-    const [cluster] = production.clusters as [LiveCluster];
-    const read = async (url: string) => (await readData(targetOf(cluster, url), ['data/', 'data0'])).items;
-    const saved = await read((await cluster.urls())[0]!);
-    await removeNamespace(kubectl);
-    await velero.restoreWithoutVolumes(backup);
-    for (const member of backup.members) await velero.untilWaiting(cluster, member);
-    for (const member of backup.members) await velero.fill(backup, cluster, member);
-    await cluster.until('to have a majority', patienceMs, ({ status }) => (status?.readyReplicas ?? 0) >= 2);
-    await kubectl.run(['scale', 'raftcluster', cluster.name, '--replicas=0']);
-    await cluster.until('to have no pods', patienceMs, async () => (await cluster.pods()).length === 0);
-    await kubectl.run(['scale', 'raftcluster', cluster.name, '--replicas=3']);
-    // The member with the newest volume may have diverged, as after any such restore.
-    await cluster.until(
-      `to serve with ${image}`,
-      patienceMs,
-      ({ status }) => status?.image === image && (status.readyReplicas ?? 0) >= 2,
-    );
-    expect(await until('the data', async () => Promise.any((await cluster.urls()).map(read)))).toEqual(saved);
-  });
-});
 
 describe('a backup with both engines', () => {
   let production: Production;

@@ -1,9 +1,8 @@
 /** @needs history */
 import { expect, test } from '@jest/globals';
-import { released } from '../e2e/released.ts';
 import { mainFile } from '../setup/program.ts';
 import { bytes, programIn, TestCluster } from './members.ts';
-import { programAt } from './released-program.ts';
+import { releasedProgram } from './released-program.ts';
 
 /** Which handles, requests and collections a process has had differs from run to run. */
 const varying = /^nodejs_(active_\w+|gc_\w+)\{/;
@@ -27,7 +26,7 @@ async function listSeries(program: string): Promise<string[]> {
 }
 
 test('a member serves the metrics of the last release, with their types and labels', async () => {
-  const before = await listSeries(await programAt(released.commit));
+  const before = await listSeries(await releasedProgram());
   expect(before).toContain('process_resident_memory_bytes');
   const isNew = (line: string) => line.includes('raftsman_versions_heap_used_ratio');
   expect((await listSeries(mainFile)).filter((line) => !isNew(line))).toEqual(before);

@@ -1,4 +1,4 @@
-/** The program of a release. It is built from the history of this repository, once, and stays in the cache. */
+/** The program of the last release. It is built from the history of this repository, once, and stays in the cache. */
 import { execFile, spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
@@ -6,6 +6,7 @@ import { mkdir, rename, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { cacheRoot } from '../../hack/kubernetes/places.ts';
+import { released } from '../setup/last-release.ts';
 
 const firstCommit = 'd2f7ab2';
 const root = resolve(import.meta.dirname, '../..');
@@ -14,7 +15,8 @@ const run = promisify(execFile);
 /** False in a shallow clone, which has only the newest commits. */
 export const isInHistory = spawnSync('git', ['cat-file', '-e', `${firstCommit}^{commit}`], { cwd: root }).status === 0;
 
-export async function programAt(commit: string): Promise<string> {
+export async function releasedProgram(): Promise<string> {
+  const { commit } = released;
   const folder = join(cacheRoot(), `released-${commit}`);
   const program = join(folder, 'main.mjs');
   if (existsSync(program)) return program;

@@ -1,6 +1,7 @@
 /**
- * Opens the data that the first released version has written. Its own program, of commit d2f7ab2, has made
- * `testdata/released-*`: the folder of a member that was killed, and an archive from just before.
+ * Opens data that earlier releases have written with their own programs. `testdata/released-*` without a version is of
+ * the first, commit d2f7ab2: the folder of a member that was killed, and an archive from just before. The others have
+ * `keys.json`, which `etcdctl get` printed then.
  *
  * @needs tar
  */
@@ -16,6 +17,7 @@ import type { KeyValues } from '../../src/member/state/kv.ts';
 import { runJob } from '../../src/tools/jobs/job-command.ts';
 import { startSingle } from '../etcd/single.ts';
 import { newFolder } from '../setup/folder.ts';
+import { archive } from '../tools/archive/run.ts';
 import { everyKey, openData } from './data.ts';
 
 const testdata = join(import.meta.dirname, 'testdata');
@@ -100,4 +102,35 @@ test('an archive in a store: its verification finds the hash that today’s memb
     engine.close();
     await member.close();
   }
+});
+
+async function unpack(sample: string) {
+  const path = newFolder();
+  execFileSync('tar', ['-xzf', join(testdata, sample), '-C', path]);
+  const { kvs } = JSON.parse(await readFile(join(path, 'keys.json'), 'utf8'));
+  const decode = (text = '') => Buffer.from(text, 'base64').toString('latin1');
+  const keys = (kvs as { key: string; value?: string }[]).map(({ key, value }) => [decode(key), decode(value)]);
+  expect(keys).toHaveLength(466);
+  return { path, keys };
+}
+
+test('a data folder of 0.7.0, whose files have a level: every key', async () => {
+  const { path, keys } = await unpack('released-member-0.7.0.tar.gz');
+  const state = await openData(join(path, 'n1'), ['--name=n1']);
+  // These were acknowledged afterwards, just before the member was killed.
+  const later = Array.from({ length: 54 }, (_, at) => [`last/${at + 1}`, `${at + 1}`]);
+  const found = everyKey(state).map(({ key, value }) => [key, value]);
+  expect(Object.fromEntries(found)).toEqual(Object.fromEntries([...keys, ...later]));
+});
+
+test('an encrypted archive of 0.8.0: every key', async () => {
+  const { path, keys } = await unpack('released-encrypted-0.8.0.tar.gz');
+  const file = join(path, 'encrypted.snap');
+  const { out } = await archive('get', file, `--keys=${join(path, 'keys')}`, '--prefix=', '--output=json');
+  const decode = (text = '', base64?: string) =>
+    (base64 ? Buffer.from(base64, 'base64') : Buffer.from(text)).toString('latin1');
+  const found: Partial<Record<string, string>>[] = JSON.parse(out).keys;
+  expect(
+    found.map(({ key, keyBytes, value, valueBytes }) => [decode(key, keyBytes), decode(value, valueBytes)]),
+  ).toEqual(keys);
 });

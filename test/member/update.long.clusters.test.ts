@@ -5,17 +5,17 @@
  */
 import { afterAll, expect, test } from '@jest/globals';
 import { methods } from '../../src/etcd/methods.ts';
-import { released } from '../e2e/released.ts';
+import { released } from '../setup/last-release.ts';
 import { mainFile } from '../setup/program.ts';
 import { until } from '../setup/until.ts';
 import { bytes, idOf, programIn, TestCluster, type TestMember } from './members.ts';
-import { programAt } from './released-program.ts';
+import { releasedProgram } from './released-program.ts';
 
 let cluster: TestCluster;
 afterAll(() => cluster?.end());
 
 test(`members are updated from ${released.version}, and at each step every member can lead, write and read`, async () => {
-  const old = await programAt(released.commit);
+  const old = await releasedProgram();
   cluster = await TestCluster.create(3);
   const { members } = cluster;
   for (const member of members) member.program = programIn(old);
@@ -52,7 +52,7 @@ test(`a member of ${released.version} that has caught up by a snapshot grants le
   const mixed = await TestCluster.create(3, ['--snapshot-count=5', '--snapshot-catchup-entries=1']);
   const [first, second, old] = mixed.members as [TestMember, TestMember, TestMember];
   try {
-    old.program = programIn(await programAt(released.commit));
+    old.program = programIn(await releasedProgram());
     await mixed.start();
     expect(await old.stop()).toBe(0);
     for (let at = 0; at < 50; at++) await first.client.put({ key: bytes(`k${at}`), value: bytes('v') });

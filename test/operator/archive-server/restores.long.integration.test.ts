@@ -21,7 +21,7 @@ import {
 import type { ResourceType } from '../../../src/kube/objects.ts';
 import { ARCHIVE_SERVER, VERIFY } from '../../../src/operator/resources/labels.ts';
 import { listClaims } from '../../../src/operator/resources/pods/pods.ts';
-import { released } from '../../e2e/released.ts';
+import { released } from '../../setup/last-release.ts';
 import { until } from '../../setup/until.ts';
 import { clientOf, everythingOf, put } from '../resources/data.ts';
 import { createClaim, type Ground, kinds, type Plane, plane, volumeStore } from '../resources/plane.ts';
@@ -184,7 +184,7 @@ test(`restores that ${released.version} has begun go on, and no member restarts`
   server.on('upgrade', async (ground) => {
     const { saved } = await afterSnapshot(ground);
     await ground.stopOperator();
-    const stop = await startReleased(server, ground, released.commit);
+    const stop = await startReleased(server, ground);
     try {
       expect(await restore(ground, 'formed', { snapshotName: 'n' }, newCluster('formed', embedded))).toMatchObject(
         succeeded,

@@ -2,7 +2,7 @@
  * An encryption key is replaced or removed: with a real API server, a real S3 server, real members and Jobs, and the
  * real kubectl.
  *
- * @needs root conda go git
+ * @needs root conda go
  */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { findCondition } from '../../../src/api/conditions.ts';
@@ -10,13 +10,11 @@ import { pods, secrets } from '../../../src/kube/kinds.ts';
 import { judgeArchive } from '../../../src/operator/resources/backups/restorable.ts';
 import { type S3Server, startS3 } from '../../archives/stores/s3/versitygw.ts';
 import { Reader, recipe } from '../../e2e/pages.ts';
-import { beforeKeyTrials } from '../../e2e/released.ts';
 import { until } from '../../setup/until.ts';
 import { clientOf, everythingOf, put } from '../resources/data.ts';
 import { createClaim, type Ground, kinds, type Plane, plane } from '../resources/plane.ts';
 import { last, newCluster, restore, roomy } from '../restores/changes/archiving.ts';
 import { automatic, into, loseCluster } from '../restores/new-cluster/losing.ts';
-import { startReleased } from '../restores/released-operator.ts';
 
 let server: Plane;
 let s3: S3Server;
@@ -207,11 +205,10 @@ test.concurrent('autoRestore fails and names the key, takes nothing older, and w
     expect(await everythingOf(ground, 'c-0')).toEqual(data);
   }));
 
-test.concurrent.each(places)(`in a %s, the archives of ${beforeKeyTrials.version} are tried`, (place) =>
-  server.on(`upgrade-${place}`, async (ground) => {
-    await ground.stopOperator();
-    const stop = await startReleased(server, ground, beforeKeyTrials.commit);
-    try {
+test.concurrent.each(places)(
+  'in a %s, archives are tried if the store has no record of a trial, as 0.8.0 left it',
+  (place) =>
+    server.on(`upgrade-${place}`, async (ground) => {
       await begin(ground, place, '2026-12');
       await takeSnapshot(ground, 'one');
       await setKeys(ground, { second: keyOf(2), third: keyOf(3) });
@@ -219,9 +216,13 @@ test.concurrent.each(places)(`in a %s, the archives of ${beforeKeyTrials.version
       const data = await takeSnapshot(ground, 'two');
       await setKeyId(ground, 'third');
       await takeSnapshot(ground, 'three');
-      await setKeys(ground, { '2026-12': null, second: keyOf(4) });
       await awaitHealth(ground, 'Healthy');
-      await stop();
+      await ground.stopOperator();
+      const untried = { status: { triedKeys: null } } as never;
+      await ground.client.patch(kinds.store, { namespace: ground.namespace, name: 's' }, untried, {
+        subresource: 'status',
+      });
+      await setKeys(ground, { '2026-12': null, second: keyOf(4) });
 
       await ground.startOperator();
       await awaitHealth(ground, '1 archive lacks the encryption key second');
@@ -231,8 +232,5 @@ test.concurrent.each(places)(`in a %s, the archives of ${beforeKeyTrials.version
       await expectRestore(ground, 'back', { snapshotName: 'two' }, data);
       await ground.until(kinds.snapshot, 'two', (one) => judgeArchive(one!) === 'Good');
       await awaitHealth(ground, 'Healthy');
-    } finally {
-      await stop();
-    }
-  }),
+    }),
 );

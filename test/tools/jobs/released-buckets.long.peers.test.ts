@@ -1,9 +1,10 @@
 /**
- * Raftsman 0.6.0 writes a snapshot and changes to each kind of bucket, and this version reads them as a restore does.
+ * Earlier releases have written snapshots and changes to each kind of bucket, and this version reads them.
  * @needs go history tar
  */
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { createReadStream, globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test } from '@jest/globals';
 import { changesPrefix } from '../../../src/archives/changes/change-keys.ts';
@@ -12,7 +13,7 @@ import { openStore } from '../../../src/archives/stores/open-store.ts';
 import { bucketKinds, startBucket, type TestBucket } from '../../archives/stores/three-buckets.ts';
 import { digest, readData, writeData } from '../../e2e/data.ts';
 import { startSingle } from '../../etcd/single.ts';
-import { programAt } from '../../member/released-program.ts';
+import { releasedProgram } from '../../member/released-program.ts';
 import { newFolder } from '../../setup/folder.ts';
 import { until } from '../../setup/until.ts';
 import { startMember } from './moment/rebuilt-moments.ts';
@@ -32,7 +33,7 @@ async function startReleasedJob({ spec, credentials }: TestBucket, argv: readonl
     RAFTSMAN_PROGRESS_PORT: '0',
     RAFTSMAN_TERMINATION_LOG: join(newFolder(), 'termination'),
   };
-  const child = spawn(process.execPath, [await programAt('7906b834'), 'job', ...argv], { env });
+  const child = spawn(process.execPath, [await releasedProgram(), 'job', ...argv], { env });
   let output = '';
   for (const pipe of [child.stdout, child.stderr]) pipe.on('data', (chunk) => (output += chunk));
   const ended = once(child, 'close').then(([status]) => ({ status, output }));
@@ -40,7 +41,7 @@ async function startReleasedJob({ spec, credentials }: TestBucket, argv: readonl
   return { ended, seen: async () => output };
 }
 
-/** The snapshot has several parts. It is saved without `--once`, with which 0.6.0 fails at Google. */
+/** The snapshot has several parts. */
 async function backUpWithReleased(bucket: TestBucket, url: string) {
   const store = openStore(bucket.spec, { environment: bucket.credentials });
   endings.push(() => store.close());
@@ -61,7 +62,7 @@ async function backUpWithReleased(bucket: TestBucket, url: string) {
   return { revision, folder: (await listFolders(store, prefix))[0]!.folder };
 }
 
-test.each(bucketKinds)('%s: a snapshot and changes of 0.6.0 are restored with equal data', async (kind) => {
+test.each(bucketKinds)('%s: a snapshot and changes of the last release are restored with equal data', async (kind) => {
   const [bucket, member] = await Promise.all([startBucket(kind), startSingle()]);
   endings.push(bucket.close, member.close);
   const { revision, folder } = await backUpWithReleased(bucket, member.url);
@@ -77,4 +78,33 @@ test.each(bucketKinds)('%s: a snapshot and changes of 0.6.0 are restored with eq
   await using restored = await startMember('Embedded', `--restore-archive=${output}`, `--restore-until=${revision}`);
   const [{ items }, original] = await Promise.all([readData(restored), readData(member)]);
   expect([items.length, digest(items)]).toEqual([1404, digest(original.items)]);
+});
+
+test.each(bucketKinds)('%s: each moment in what 0.6.0 wrote has its data', async (kind) => {
+  const bucket = await startBucket(kind);
+  const store = openStore(bucket.spec, { environment: bucket.credentials });
+  endings.push(bucket.close, () => store.close());
+  const folder = newFolder();
+  const sample = join(import.meta.dirname, '../../archives/changes/testdata/released-store-0.6.0.tar.gz');
+  execFileSync('tar', ['-xzf', sample, '-C', folder]);
+  for (const key of globSync('**/*.{snap,json,log}', { cwd: join(folder, 'store') }))
+    await store.put(key, createReadStream(join(folder, 'store', key)));
+  const moments = readFileSync(join(folder, 'moments'), 'utf8').matchAll(/^embedded (\d+) /gm);
+  const changes = (await listFolders(store, changesPrefix('ns', 'embedded')))[0]!.folder;
+  const found: string[] = [];
+  for (const [, revision] of moments) {
+    const output = join(newFolder(), 'state');
+    const flags = [
+      '--key=ns/embedded/s-00000001.snap',
+      `--changes=${changes}`,
+      `--until=${revision}`,
+      '--engine=Embedded',
+    ];
+    const job = jobsOf(bucket.spec, bucket.credentials, newFolder());
+    expect(await job('fetch', ...flags, `--output=${output}`)).toMatchObject({ status: 0 });
+    await using restored = await startMember('Embedded', `--restore-archive=${output}`, `--restore-until=${revision}`);
+    const { items } = await readData(restored, ['k', 'k\0']);
+    found.push(...items.map(({ value }) => Buffer.from(value).toString()));
+  }
+  expect(found).toEqual(['v1', 'v2', 'v3']);
 });
