@@ -44,7 +44,9 @@ AUDIT ?=
 URL ?=
 # The only archive that `standalone` packs: amd64 or arm64 for Linux, darwin-amd64 or darwin-arm64 for macOS
 ARCH =
-# The test files of `test-stalled`: parts of their paths
+# The commit before your change, for `test-changed`
+SINCE ?=
+# The test files of `test-stalled` and `test-changed`: parts of their paths
 FILE ?=
 # The first seed with which `test-all` and `test-weekly` search for faults
 FIRST_SEED ?=
@@ -59,7 +61,7 @@ $(INSTALLED): package.json package-lock.json
 	@command -v npm >/dev/null || { echo "make: npm is not on this machine: install Node.js (any version; the project brings its own Node 26)" >&2; exit 1; }
 	@echo "installing the project's packages (npm ci)"
 	@# Go modules come meanwhile, unless there is nothing to compile: Kubernetes comes ready built where there is a conda.
-	@if [ "$$(id -u)" = 0 ] && [ "$(MAKECMDGOALS)" != standalone ] && command -v go >/dev/null && ! { [ -n "$(filter release release-key demo cluster-up lint test test-processes test-stories test-stalled,$(MAKECMDGOALS))" ] && command -v micromamba mamba conda >/dev/null; }; then (for folder in hack/kubernetes/build* test/stress/torture/porcupine; do (cd $$folder && GOFLAGS=-mod=readonly GOTOOLCHAIN=local go list -deps ./... tool); done >/dev/null 2>&1 &) fi
+	@if [ "$$(id -u)" = 0 ] && [ "$(MAKECMDGOALS)" != standalone ] && command -v go >/dev/null && ! { [ -n "$(filter release release-key demo cluster-up lint test test-processes test-stories test-changed test-stalled,$(MAKECMDGOALS))" ] && command -v micromamba mamba conda >/dev/null; }; then (for folder in hack/kubernetes/build* test/stress/torture/porcupine; do (cd $$folder && GOFLAGS=-mod=readonly GOTOOLCHAIN=local go list -deps ./... tool); done >/dev/null 2>&1 &) fi
 	@[ ! -e /etc/ld.so.cache ] || grep -q libatomic /etc/ld.so.cache || { echo "make: Node.js 26, which the project brings, needs libatomic: apt-get install libatomic1, or dnf install libatomic" >&2; exit 1; }
 	@npm ci --loglevel=error --no-fund --no-audit >/dev/null
 	@# npm 9, as in Debian and Ubuntu, deletes this link together with the Node.js packages of the other platforms.
@@ -151,6 +153,9 @@ test-processes: $(INSTALLED) ## The slow units, and the tests beside real member
 
 test-stories: $(INSTALLED) ## Four whole stories on real nodes: the README, a wrong write, an upgrade, the web UI (root)
 	@RAFTSMAN_KUBERNETES=$${RAFTSMAN_KUBERNETES:-ready} $(SUITES) stories -- $(ARGS)
+
+test-changed: $(INSTALLED) ## The long tests of the folders that have changed since SINCE=COMMIT, the most changed first, up to 40 recorded minutes (root; FILE= chooses among them)
+	@RAFTSMAN_KUBERNETES=$${RAFTSMAN_KUBERNETES:-ready} $(SUITES) long,flows,timed --since='$(SINCE)' $(FILE:%=--file %) -- $(ARGS)
 
 test-all: $(if $(filter 1/%,$(PART)),lint,$(INSTALLED)) ## Every test but the weekly one: also days of clusters, five versions of etcd, other people's clients, the newest Kubernetes (root; PART=3/6 for a part)
 	@# These come first: a test that waits for the compiler runs out of time.
@@ -249,4 +254,4 @@ release-key: $(INSTALLED) ## Write a key for `release` to cosign.key and cosign.
 release: $(INSTALLED) ## Build, sign and push image and chart to REGISTRY= with cosign's KEY=, and write the other files to dist/release
 	@$(RUN) hack/release/main.ts --registry='$(REGISTRY)' --chart='$(CHART_REPOSITORY)' --key='$(KEY)' --debian='$(DEBIAN)' --url='$(URL)' --audit='$(AUDIT)'
 
-.PHONY: help help-all debug coverage demo down test test-processes test-stories test-all test-weekly test-stalled programs-of-long test-unit test-clusters test-peers test-integration test-e2e test-clients test-applications test-kubernetes-storage soak soak-kubernetes disasters sizing torture sim world year fuzz mutants bench lint format generate docs dist krew standalone audit release-key release image etcd-image cluster-up cluster-down run
+.PHONY: help help-all debug coverage demo down test test-processes test-stories test-changed test-all test-weekly test-stalled programs-of-long test-unit test-clusters test-peers test-integration test-e2e test-clients test-applications test-kubernetes-storage soak soak-kubernetes disasters sizing torture sim world year fuzz mutants bench lint format generate docs dist krew standalone audit release-key release image etcd-image cluster-up cluster-down run

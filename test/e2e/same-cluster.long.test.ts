@@ -1,6 +1,6 @@
 /**
- * A cluster of each engine begins under a release without CA seeds, and comes back in three ways. Applications in
- * another namespace have read their Secrets once, and work again by themselves each time.
+ * A cluster of each engine comes back in three ways. Applications in another namespace have read their Secrets once,
+ * and work again by themselves each time.
  */
 
 import { writeFileSync } from 'node:fs';

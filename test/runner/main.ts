@@ -1,7 +1,8 @@
 /**
- * What `make test`, `test-processes`, `test-stories`, `test-all`, `test-weekly` and `test-stalled` run:
+ * What `make test`, `test-processes`, `test-stories`, `test-changed`, `test-all`, `test-weekly` and `test-stalled` run:
  *
- *     main.ts SUITE[,SUITE…] [--file PART OF A PATH]… [--part N/M] [--stalls SEED] [--record] [-- ARGUMENTS OF JEST]
+ *     main.ts SUITE[,SUITE…] [--file PART OF A PATH]… [--since COMMIT] [--part N/M] [--stalls SEED] [--record]
+ *       [-- ARGUMENTS OF JEST]
  *
  * It looks at the machine first, and then runs Jest once for each suite. The last line counts all of them.
  */
@@ -15,6 +16,7 @@ import { parseArgs } from 'node:util';
 import { Failure } from '../../hack/kubernetes/failure.ts';
 import { toStderr } from '../../hack/kubernetes/progress.ts';
 import { newFolder } from '../setup/folder.ts';
+import { chooseChanged, readChanges } from './changed.ts';
 import { thisMachine } from './machine.ts';
 import { choose, needsOf } from './needs.ts';
 import { choosePart } from './parts.ts';
@@ -28,6 +30,7 @@ const { values, positionals } = parseArgs({
   options: {
     part: { type: 'string', default: '1/1' },
     record: { type: 'boolean' },
+    since: { type: 'string' },
     stalls: { type: 'string' },
     file: { type: 'string', multiple: true },
   },
@@ -82,11 +85,15 @@ async function main(): Promise<boolean> {
   if (values.stalls !== undefined && !/^\d+$/.test(values.stalls))
     throw new Failure('BAD_ARGUMENT', `SEED=${values.stalls}: must be a whole number`);
   const ofSuites = allTestFiles().filter((file) => suites.includes(suiteOf(file)));
-  const files = choosePart(ofSuites, values.part, readTimes()).filter(
+  const named = choosePart(ofSuites, values.part, readTimes()).filter(
     (file) => values.file?.some((part) => file.includes(part)) ?? true,
   );
-  if (files.length === 0)
+  if (named.length === 0)
     throw new Failure('BAD_ARGUMENT', `FILE=${values.file?.join(' ')}: no test file has that in its path`);
+  const changed =
+    values.since === undefined ? undefined : chooseChanged(named, await readChanges(values.since), readTimes());
+  if (changed) process.stdout.write(`${changed.report}\n`);
+  const files = changed?.files ?? named;
   const wanted = new Map(files.map((file) => [file, needsOf(file, readFileSync(join(root, file), 'utf8'))]));
   const { runnable, leftOut } = await choose(wanted, toStderr(), thisMachine);
   // Only these, on a person's machine, may leave files out.
@@ -98,7 +105,11 @@ async function main(): Promise<boolean> {
     throw new Failure('MISSING_COMMAND', `${leftOut} ${why}`);
   }
   const folder = newFolder();
-  const env = { RAFTSMAN_TEST_RESULTS: join(folder, 'results'), ...process.env, RAFTSMAN_TEST_LEFT_OUT: leftOut };
+  const env = {
+    RAFTSMAN_TEST_RESULTS: join(folder, 'results'),
+    ...process.env,
+    RAFTSMAN_TEST_LEFT_OUT: leftOut ?? changed?.omission,
+  };
   try {
     let passed = true;
     for (const suite of suites) {
