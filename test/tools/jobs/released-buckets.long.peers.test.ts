@@ -104,7 +104,7 @@ test.each(bucketKinds)('%s: each moment in what 0.6.0 wrote has its data', async
     expect(await job('fetch', ...flags, `--output=${output}`)).toMatchObject({ status: 0 });
     await using restored = await startMember('Embedded', `--restore-archive=${output}`, `--restore-until=${revision}`);
     const { items } = await readData(restored, ['k', 'k\0']);
-    found.push(...items.map(({ value }) => Buffer.from(value).toString()));
+    found.push(...items.map(({ value }) => Buffer.from(value, 'hex').toString()));
   }
   expect(found).toEqual(['v1', 'v2', 'v3']);
 });
