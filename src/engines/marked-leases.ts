@@ -2,6 +2,7 @@
  * Finds and revokes the leases that members have marked when they began a lineage (archives/format/changed-leases.ts).
  */
 import { findMarked, markOf } from '../archives/format/changed-leases.ts';
+import { runSideBySide } from '../base/side-by-side.ts';
 import type { EtcdCallOptions, EtcdClient } from '../etcd/client.ts';
 import { EtcdError } from '../etcd/errors.ts';
 import { methods } from '../etcd/methods.ts';
@@ -29,15 +30,10 @@ export async function revokeMarked(
     client.call(methods.leaseRevoke, { ID }, { deadlineMs: REVOKE_MS }).catch((error: unknown) => {
       if (!(error instanceof EtcdError && error.code === 'ETCD_LEASE_NOT_FOUND')) throw error;
     });
-  const left = [...ids];
-  const work = async () => {
-    for (let id = left.pop(); id !== undefined; id = left.pop()) {
-      signal?.throwIfAborted();
-      await revoke(id);
-      await revoke(markOf(id));
-    }
+  const revokeBoth = async (id: string) => {
+    signal?.throwIfAborted();
+    await revoke(id);
+    await revoke(markOf(id));
   };
-  // The caller may close the client once this has ended.
-  const ends = await Promise.allSettled(Array.from({ length: atOnce }, work));
-  for (const end of ends) if (end.status === 'rejected') throw end.reason;
+  await runSideBySide(ids, revokeBoth, atOnce);
 }

@@ -1,4 +1,6 @@
 /** For a user who has only a store left: how far archived changes go on after the newest archive of each cluster. */
+
+import { runSideBySide } from '../../base/side-by-side.ts';
 import type { Contents, Earlier } from '../stores/namespace-contents.ts';
 import { type Store, type StoreCallOptions, StoreError } from '../stores/store.ts';
 import { changesPrefix } from './change-keys.ts';
@@ -14,13 +16,14 @@ export async function addEarlierChanges(
   options: StoreCallOptions,
 ): Promise<Contents> {
   if (contents.earlier === undefined) return contents;
-  const left = [...new Map(contents.earlier.map((record) => [record.held.cluster, record])).values()];
+  const records = new Map(contents.earlier.map((record) => [record.held.cluster, record])).values();
   const found = new Map<Earlier, Earlier['changes']>();
   try {
-    while (left.length > 0)
-      await Promise.all(
-        left.splice(0, atOnce).map(async (record) => found.set(record, await findChanges(store, record, options))),
-      );
+    await runSideBySide(
+      records,
+      async (record) => found.set(record, await findChanges(store, record, options)),
+      atOnce,
+    );
   } catch (error) {
     // Credentials may only be allowed to list the archives. These come back all the same.
     if (!(error instanceof StoreError && error.code === 'STORE_ACCESS_DENIED')) throw error;

@@ -1,4 +1,6 @@
 /** Finds out whether a store still has the archives that RaftSnapshots name, and whether it gives them out. */
+
+import pMap from 'p-map';
 import { isUnanswered, type Store, type StoreCallOptions, type StoredObject, StoreError } from './store.ts';
 
 /** `Cold`: it must be thawed before it can be read. `Unknown`: the store refuses to tell. */
@@ -45,8 +47,5 @@ export async function confirmPresence(
       return inList === 'Cold' ? 'Cold' : 'Unknown';
     }
   };
-  const found: Presence[] = [];
-  for (let at = 0; at < expected.length; at += AT_ONCE)
-    found.push(...(await Promise.all(expected.slice(at, at + AT_ONCE).map(confirm))));
-  return found;
+  return pMap(expected, confirm, { concurrency: AT_ONCE });
 }

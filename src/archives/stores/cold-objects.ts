@@ -1,4 +1,6 @@
 /** Confirms which objects are in cold storage, since a list also names some that can be read. */
+
+import pMap, { pMapSkip } from 'p-map';
 import { type Store, type StoreCallOptions, type StoredObject, StoreError } from './store.ts';
 
 type Listed = Pick<StoredObject, 'key' | 'isCold'>;
@@ -26,14 +28,9 @@ export async function findCold<T extends Listed>(
   listed: readonly T[],
   options: StoreCallOptions,
 ): Promise<T[]> {
-  const left = listed.filter(({ isCold }) => isCold);
-  const cold: T[] = [];
-  while (left.length > 0) {
-    const some = left.splice(0, atOnce);
-    const answers = await Promise.all(some.map((object) => confirmCold(store, object, options)));
-    cold.push(...some.filter((_, at) => answers[at]));
-  }
-  return cold;
+  const confirm = async (object: T) =>
+    object.isCold && (await confirmCold(store, object, options)) ? object : pMapSkip;
+  return pMap(listed, confirm, { concurrency: atOnce });
 }
 
 export const newestIsCold = (key: string): StoreError =>

@@ -1,4 +1,6 @@
 /** Tries a store's encryption keys on the first line of each archive. */
+
+import { runSideBySide } from '../../base/side-by-side.ts';
 import { findLackingKey, lineLimit } from '../format/encryption.ts';
 import { listKeys } from '../format/keys.ts';
 import { ArchiveError, type Keys } from '../format/types.ts';
@@ -16,8 +18,6 @@ export interface KeyTrial {
   /** In the order of the archives. The result of a Job may have had no room for the last ones. */
   readonly results: readonly KeyResult[];
 }
-
-const AT_ONCE = 16;
 
 /** Throws if the store gives no answer. `onResult` gets the results that there are until then. */
 export async function tryKeys(
@@ -38,16 +38,10 @@ export async function tryKeys(
       throw error;
     }
   };
-  const results: KeyResult[] = [];
   const tryAndTell = async (key: string): Promise<KeyResult> => {
     const result = await tryOne(key);
     onResult?.(key, result);
     return result;
   };
-  for (let at = 0; at < archives.length; at += AT_ONCE) {
-    const reads = archives.slice(at, at + AT_ONCE).map(tryAndTell);
-    await Promise.allSettled(reads);
-    results.push(...(await Promise.all(reads)));
-  }
-  return { entries: held && [...held.keys()], results };
+  return { entries: held && [...held.keys()], results: await runSideBySide(archives, tryAndTell) };
 }

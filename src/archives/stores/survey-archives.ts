@@ -3,6 +3,7 @@
  * with their number.
  */
 
+import { pMapIterable } from 'p-map';
 import { DAY_MS } from '../../base/time-units.ts';
 import { type ArchiveFacts, isKeyOfFacts, readFactsOfKey } from './archive-facts.ts';
 import { isKeyOfChanges } from './archive-key.ts';
@@ -146,13 +147,12 @@ export interface KnownArchive {
 /**
  * Adds to each archive what its facts say, in the same order. Facts have the time to the second. `isCold` is confirmed.
  */
-export async function* withFacts(
+export function withFacts(
   store: Store,
   archives: readonly StoredArchive[],
   options: StoreCallOptions = {},
-): AsyncGenerator<KnownArchive> {
-  for (let at = 0; at < archives.length; at += atOnce)
-    yield* await Promise.all(archives.slice(at, at + atOnce).map((held) => readKnown(store, held, options)));
+): AsyncIterable<KnownArchive> {
+  return pMapIterable(archives, (held) => readKnown(store, held, options), { concurrency: atOnce });
 }
 
 async function readKnown(store: Store, listed: StoredArchive, options: StoreCallOptions): Promise<KnownArchive> {

@@ -3,6 +3,7 @@
  * object may wait for that any more. And another operator can take over without waiting for Leases to expire.
  */
 
+import pMap from 'p-map';
 import { raftSnapshot } from '../../api/kinds.ts';
 import { EVERYWHERE_LEASE, NAMESPACE_LEASE } from '../../api/operator-leases.ts';
 import type { RaftSnapshot } from '../../api/snapshot.ts';
@@ -97,12 +98,9 @@ export async function releaseAll(client: KubeClient, namespace?: string): Promis
       if (isNotFound(error)) return [];
       throw error;
     });
-  for (let at = 0; at < remaining.length; at += AT_A_TIME)
-    await Promise.all(
-      remaining
-        .slice(at, at + AT_A_TIME)
-        .map((snapshot) => removeFinalizer(client, raftSnapshot, snapshot, ARCHIVE_FINALIZER)),
-    );
+  await pMap(remaining, (snapshot) => removeFinalizer(client, raftSnapshot, snapshot, ARCHIVE_FINALIZER), {
+    concurrency: AT_A_TIME,
+  });
   return remaining.length;
 }
 

@@ -3,6 +3,7 @@
  * no right for this, and cannot show more than kubectl would.
  */
 import { createHash } from 'node:crypto';
+import pMap, { pMapSkip } from 'p-map';
 import type { Clock } from '../../base/clock.ts';
 import { createClient } from '../../kube/client.ts';
 import type { KubeClient, KubeConnection } from '../../kube/contract.ts';
@@ -44,14 +45,8 @@ export class Reader {
   /** Those of the namespaces in which the reader may list a kind. */
   async among(type: ResourceType, namespaces: ReadonlySet<string>): Promise<ReadonlySet<string>> {
     if (await this.#allowed(type, '')) return namespaces;
-    const left = [...namespaces];
-    const allowed = new Set<string>();
-    const check = async () => {
-      for (let next = left.pop(); next !== undefined; next = left.pop())
-        if (await this.#allowed(type, next)) allowed.add(next);
-    };
-    await Promise.all(Array.from({ length: CHECKS_AT_ONCE }, check));
-    return allowed;
+    const check = async (namespace: string) => ((await this.#allowed(type, namespace)) ? namespace : pMapSkip);
+    return new Set(await pMap(namespaces, check, { concurrency: CHECKS_AT_ONCE }));
   }
 
   /** Undefined if the reader may not. The operator keeps no cache of events. */

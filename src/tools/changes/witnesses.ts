@@ -3,6 +3,7 @@
  * restores from a snapshot keeps it, and may have passed the archived revision again.
  */
 import { hash } from 'node:crypto';
+import pMap, { pMapStop } from 'p-map';
 import type { ChangeEntry } from '../../archives/changes/change-object.ts';
 import { RecordView } from '../../archives/format/etcd/record-view.ts';
 import { EngineError } from '../../base/engine-error.ts';
@@ -89,7 +90,6 @@ export async function agreesWithWitnesses(
     if (put !== undefined) return then !== undefined && canFollow(witness, then);
     return then === undefined && !(existedBefore && (await read(key, revision - 1)) === undefined);
   };
-  for (let at = 0; at < witnesses.length; at += MAX_WITNESSES)
-    if ((await Promise.all(witnesses.slice(at, at + MAX_WITNESSES).map(agrees))).includes(false)) return false;
-  return true;
+  const check = async (witness: Witness) => (await agrees(witness)) || pMapStop;
+  return (await pMap(witnesses, check, { concurrency: MAX_WITNESSES })).length === witnesses.length;
 }

@@ -4,6 +4,7 @@
  * backup (`outcome.ts`): no snapshot is taken for them.
  */
 
+import pMap from 'p-map';
 import { setRun } from '../../../api/conditions.ts';
 import { raftSnapshot } from '../../../api/kinds.ts';
 import { apiVersion } from '../../../api/meta.ts';
@@ -76,24 +77,21 @@ export async function createRecords(
   log: Log,
 ): Promise<Created> {
   const created: Created = { keys: [], taken: 0 };
+  const create = async (record: Live<RaftSnapshot>) => {
+    const key = provenOutcome(record)?.key ?? '';
+    try {
+      views.snapshots.wrote(await client.create<RaftSnapshot>(raftSnapshot, record));
+      created.keys.push(key);
+    } catch (error) {
+      if (isAlreadyExists(error)) created.taken += 1;
+      // No RaftSnapshot can have this name: other programs may write files with keys like those of Raftsman's
+      // archives.
+      else if (isInvalid(error)) log.warn('cannot create a RaftSnapshot for an archive', { key, error });
+      else throw error;
+    }
+  };
   // The newest first: they matter most to a user who is already looking.
-  const left = records.toReversed();
-  while (left.length > 0)
-    await Promise.all(
-      left.splice(0, atOnce).map(async (record) => {
-        const key = provenOutcome(record)?.key ?? '';
-        try {
-          views.snapshots.wrote(await client.create<RaftSnapshot>(raftSnapshot, record));
-          created.keys.push(key);
-        } catch (error) {
-          if (isAlreadyExists(error)) created.taken += 1;
-          // No RaftSnapshot can have this name: other programs may write files with keys like those of Raftsman's
-          // archives.
-          else if (isInvalid(error)) log.warn('cannot create a RaftSnapshot for an archive', { key, error });
-          else throw error;
-        }
-      }),
-    );
+  await pMap(records.toReversed(), create, { concurrency: atOnce });
   return created;
 }
 

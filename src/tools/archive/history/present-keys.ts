@@ -1,4 +1,6 @@
 /** Reads a few named keys or objects from running members, which is far less work for them than a snapshot. */
+
+import pMap from 'p-map';
 import { RecordView } from '../../../archives/format/etcd/record-view.ts';
 import type { IsWanted, StoredKey } from '../../../archives/state/records-at.ts';
 import type { ChangeHistory } from '../../../archives/state/state-history.ts';
@@ -49,11 +51,10 @@ async function readWanted(live: LiveKeys, isWanted: IsWanted) {
   for await (const { key } of live.read({ prefix: '' }, { revision, keysOnly: true }))
     if (isWanted(key) && names.push(key) > MAX_KEYS) return { revision, keys: [] };
   const keys: StoredKey[] = [];
-  const work = async () => {
-    for (let key = names.pop(); key !== undefined; key = names.pop())
-      for await (const stored of live.read({ key }, { revision })) keys.push(stored);
+  const read = async (key: string) => {
+    for await (const stored of live.read({ key }, { revision })) keys.push(stored);
   };
-  await Promise.all(Array.from({ length: AT_ONCE }, work));
+  await pMap(names, read, { concurrency: AT_ONCE });
   return { revision, keys };
 }
 

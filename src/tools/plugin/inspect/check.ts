@@ -2,7 +2,8 @@
  * `check`: what a cluster would survive. It reads objects, the members' metrics and the lists of stores, and changes
  * nothing.
  */
-import { Readable } from 'node:stream';
+
+import pMap from 'p-map';
 import { type AnyCluster, hibernates, isOwn } from '../../../api/cluster.ts';
 import { storageClasses as classKind, nodes as nodeKind, persistentVolumeClaims, pods } from '../../../kube/kinds.ts';
 import type { KubeObject } from '../../../kube/objects.ts';
@@ -66,8 +67,8 @@ export async function gatherReports(
     hasOwn ? session.visible(persistentVolumeClaims, labelled) : [],
     hasOwn ? session.visible(nodeKind, { namespace: undefined }) : [],
     hasOwn ? session.visible(classKind, { namespace: undefined }) : [],
-    Readable.from(clusters).map(readTimes, { concurrency: CLUSTERS_AT_ONCE }).toArray(),
-    Readable.from(clusters).map(readCa, { concurrency: CLUSTERS_AT_ONCE }).toArray(),
+    pMap(clusters, readTimes, { concurrency: CLUSTERS_AT_ONCE }),
+    pMap(clusters, readCa, { concurrency: CLUSTERS_AT_ONCE }),
   ]);
   const { now, hidden } = session;
   const presences = await Promise.all(clusters.map(askForOperators(session)));
@@ -89,7 +90,7 @@ export async function gatherReports(
       claims: keepNear(claims),
       nodes,
       storageClasses,
-      times: times[at],
+      times: times[at]!,
       fleets,
       ...cas[at],
       hidden,

@@ -4,6 +4,7 @@
  */
 import { formatMebibytes, type UnknownQuota } from '../../../api/put-back-reasons.ts';
 import { EngineError } from '../../../base/engine-error.ts';
+import { runSideBySide } from '../../../base/side-by-side.ts';
 import type { Found, KeyChange, LiveKeys } from '../../../engines/live-keys.ts';
 import { PutBackError } from '../put-back-way.ts';
 import type { PlannedChange } from './key-changes.ts';
@@ -78,13 +79,8 @@ export async function writeChanges(
     }
   }
 
-  // When one sender fails, it closes the generator, and so the others end after their transaction.
   const batches = withQuotaChecks(toBatches(withValues(changes, source)), total(changes, measureStored), live);
-  const sendAll = async () => {
-    for await (const part of batches) await send(part);
-  };
-  const ends = await Promise.allSettled(Array.from({ length: underWay }, sendAll));
-  for (const end of ends) if (end.status === 'rejected') throw end.reason;
+  await runSideBySide(batches, send, underWay);
   if (oversized.length > 0) throw oversizedError(oversized);
   return tally;
 }

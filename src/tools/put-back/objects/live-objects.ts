@@ -6,11 +6,11 @@ import {
   parseObjectKey,
 } from '../../../archives/kubernetes/object-keys.ts';
 import type { StoredKey } from '../../../archives/state/records-at.ts';
+import { runSideBySide } from '../../../base/side-by-side.ts';
 import type { KeyRange, LiveKeys } from '../../../engines/live-keys.ts';
 import { findLastingReason, isAlpha, isInUse, type LiveForms, type Present } from './leave-out.ts';
 import { type Backend, type ObjectFacts, readFacts, serviceResource } from './object-facts.ts';
 import type { PastObjects } from './past-objects.ts';
-import { runSideBySide } from './side-by-side.ts';
 
 /** One Kubernetes among the keys of a cluster. */
 export interface Kubernetes {

@@ -10,11 +10,11 @@ import {
 } from '../../../archives/kubernetes/object-keys.ts';
 import { decodeObject } from '../../../archives/kubernetes/stored-object.ts';
 import { runYielding } from '../../../archives/state/digest/digest-file.ts';
+import { runSideBySide } from '../../../base/side-by-side.ts';
 import type { LiveKeys } from '../../../engines/live-keys.ts';
 import { readPermitted } from '../keys/read-permitted.ts';
 import type { LeftOut } from '../put-back-way.ts';
 import type { Choosing } from './choose-objects.ts';
-import { runSideBySide } from './side-by-side.ts';
 
 /** `moments`: for the name of each namespace, the revision before its deletion. */
 export async function findStoredElsewhere(

@@ -5,6 +5,7 @@ import { namespaceResource } from '../../../archives/kubernetes/object-keys.ts';
 import { withoutOwners } from '../../../archives/kubernetes/without-owners.ts';
 import type { StoredKey } from '../../../archives/state/records-at.ts';
 import { EngineError } from '../../../base/engine-error.ts';
+import { runSideBySide } from '../../../base/side-by-side.ts';
 import type { LiveKeys } from '../../../engines/live-keys.ts';
 import { PutBackError, type Written } from '../put-back-way.ts';
 import { CollectorMemory, listReferences } from './collector-memory.ts';
@@ -13,7 +14,6 @@ import { judgeObjects, type Present } from './leave-out.ts';
 import { LiveObjects, toFacts } from './live-objects.ts';
 import { claimResource, isSameObject, type ObjectFacts, secretResource, toNamed } from './object-facts.ts';
 import type { ObjectsPlan } from './plan-objects.ts';
-import { runSideBySide } from './side-by-side.ts';
 import { orderWrites, type Wave } from './write-order.ts';
 
 export interface ObjectsWritten extends Written {
