@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import QuickLRU from 'quick-lru';
 import type { KubeClient } from './contract.ts';
 import { needsApply, ownedFields, ownedValues } from './needs-apply.ts';
 import { type KubeObject, keyOf, type Live, type ResourceType, refOf } from './objects.ts';
@@ -19,8 +20,9 @@ export interface Applier {
  * would change nothing. So one request settles every doubt of `needsApply` (a quantity or default that the server
  * writes in its own way).
  */
-export function createApplier(client: KubeClient, remembered = 10_000): Applier {
-  const memory = new Map<string, { readonly desired: string; readonly result: string }>();
+export function createApplier(client: KubeClient): Applier {
+  // To have forgotten one costs a request at most.
+  const memory = new QuickLRU<string, { readonly desired: string; readonly result: string }>({ maxSize: 10_000 });
 
   return {
     async apply(type, desired, live) {
@@ -31,10 +33,7 @@ export function createApplier(client: KubeClient, remembered = 10_000): Applier 
       if (live !== undefined && known?.desired === wanted && known.result === outcome(live)) return false;
       const applied = await send(client, type, desired, live);
       if (applied === undefined) return false;
-      memory.delete(slot);
       memory.set(slot, { desired: wanted, result: outcome(applied) });
-      // The oldest goes first. To have forgotten one costs a request at most.
-      if (memory.size > remembered) memory.delete(memory.keys().next().value!);
       return true;
     },
   };

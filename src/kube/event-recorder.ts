@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import QuickLRU from 'quick-lru';
 import { type Clock, pause, systemClock } from '../base/clock.ts';
 import type { Log } from '../base/log.ts';
 import type { EventInput, EventRecorder, KubeClient } from './contract.ts';
@@ -48,17 +49,14 @@ export function createRecorder(options: RecorderOptions): EventRecorder {
   const { client, clock = systemClock, controller = 'raftsman.dev/operator', instance } = options;
   const { seriesMs = 60_000, burst = 25, refillMs = 300_000 } = options;
   const log = options.log;
-  const known = new Map<string, Series>();
-  const buckets = new Map<string, { tokens: number; at: number }>();
+  const known = new QuickLRU<string, Series>({ maxSize: REMEMBERED, onEviction: (_, series) => writeRepeats(series) });
+  const buckets = new QuickLRU<string, { tokens: number; at: number }>({ maxSize: REMEMBERED });
 
   const allowed = (what: string): boolean => {
     const now = clock.monotonic();
-    const bucket = buckets.get(what) ?? { tokens: burst, at: now };
+    const bucket = buckets.getOrInsert(what, { tokens: burst, at: now });
     bucket.tokens = Math.min(burst, bucket.tokens + (now - bucket.at) / refillMs);
     bucket.at = now;
-    buckets.delete(what);
-    buckets.set(what, bucket);
-    if (buckets.size > REMEMBERED) buckets.delete(buckets.keys().next().value!);
     if (bucket.tokens < 1) return false;
     bucket.tokens -= 1;
     return true;
@@ -126,8 +124,6 @@ export function createRecorder(options: RecorderOptions): EventRecorder {
       before.repeats++;
       before.lastObserved = now;
       before.cancel ??= clock.after(seriesMs, () => writeRepeats(before));
-      known.delete(key);
-      known.set(key, before);
       return;
     }
     if (!allowed(`${about.uid ?? ''} ${input.reason}`)) {
@@ -165,11 +161,6 @@ export function createRecorder(options: RecorderOptions): EventRecorder {
       cancel: undefined,
     };
     known.set(key, series);
-    if (known.size > REMEMBERED) {
-      const [oldest, given] = known.entries().next().value!;
-      known.delete(oldest);
-      writeRepeats(given);
-    }
     write(series, async () => {
       try {
         await client.create(events, body);

@@ -4,9 +4,10 @@
  * more memory than text.
  */
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
+import QuickLRU from 'quick-lru';
 
-/** Enough for a few clusters that are reconciled side by side. */
-const MAX_KEPT = 64;
+/** Enough for a few clusters that are reconciled side by side. The cache holds up to twice as many. */
+const KEPT = 64;
 
 /** Throws when the text is no certificate. */
 export const certificateOf = lately((pem) => new X509Certificate(pem));
@@ -21,15 +22,8 @@ export const issued = ofPairs(
 );
 
 function lately<T>(parse: (text: string) => T): (text: string) => T {
-  const kept = new Map<string, T>();
-  return (text) => {
-    const known = kept.get(text) ?? parse(text);
-    // The one that has not been used for longest goes first.
-    kept.delete(text);
-    kept.set(text, known);
-    if (kept.size > MAX_KEPT) kept.delete(kept.keys().next().value!);
-    return known;
-  };
+  const kept = new QuickLRU<string, T>({ maxSize: KEPT });
+  return (text) => kept.getOrInsertComputed(text, parse);
 }
 
 function ofPairs<A extends object, B extends object>(holds: (a: A, b: B) => boolean): (a: A, b: B) => boolean {
