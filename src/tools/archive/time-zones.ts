@@ -1,3 +1,4 @@
+/// <reference lib="esnext.temporal" />
 /** Time zones as people write them, and times that are shown in a zone and in UTC. */
 
 import { DAY_MS, MINUTE_MS } from '../../base/time-units.ts';
@@ -13,7 +14,7 @@ export const utc: Zone = { name: 'UTC', offsetAt: () => 0 };
 
 export function machineZone(): Zone {
   const offsetAt = (time: number) => -new Date(time).getTimezoneOffset() * MINUTE_MS;
-  // A TZ such as JST-9 sets the clock, but has no name.
+  // A TZ such as JST-9 sets the clock, but has no name. Temporal takes it for UTC.
   const { timeZone = 'Etc/Unknown' } = new Intl.DateTimeFormat().resolvedOptions();
   return { name: timeZone === 'Etc/Unknown' ? nameOffset(offsetAt(Date.now())) : timeZone, offsetAt };
 }
@@ -46,21 +47,13 @@ export function parseZone(text: string): Zone {
 }
 
 function findPlace(name: string): Zone | undefined {
-  let format: Intl.DateTimeFormat;
+  const clockAt = (time: number, zone = name) => Temporal.Instant.fromEpochMilliseconds(time).toZonedDateTimeISO(zone);
   try {
-    format = new Intl.DateTimeFormat('en-US', { timeZone: name, timeZoneName: 'longOffset' });
+    if (clockAt(0).equals(clockAt(0, utc.name))) return utc;
   } catch {
     return undefined;
   }
-  const { timeZone } = format.resolvedOptions();
-  return {
-    // The library calls some places by their former names, such as Asia/Calcutta.
-    name: timeZone === utc.name || timeZone.toLowerCase() === name.toLowerCase() ? timeZone : name,
-    offsetAt(time) {
-      const [, sign, hours = 0, minutes = 0] = /GMT([+-])(\d\d):(\d\d)/.exec(format.format(time)) ?? [];
-      return (sign === '-' ? -1 : 1) * (Number(hours) * 60 + Number(minutes)) * MINUTE_MS;
-    },
-  };
+  return { name: clockAt(0).timeZoneId, offsetAt: (time) => clockAt(time).offsetNanoseconds / 1e6 };
 }
 
 /** What the zone's clocks show: `2026-12-22 21:20:28`. */
