@@ -24,10 +24,6 @@ const stubs = [
   'light-my-request',
   'semver',
   '@fastify/proxy-addr',
-  // client-node: requests, kubeconfigs and OIDC tokens, which `src/kube` handles itself.
-  'undici',
-  'js-yaml',
-  'openid-client',
   // Prometheus' client: exemplars.
   '@opentelemetry/api',
   // grpc-js: the definitions of channelz and of load reports.

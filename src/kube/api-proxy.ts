@@ -1,14 +1,15 @@
-/** The proxy on the way to the API server, by the rules of Go's programs, which kubectl follows. */
-import type { Agent } from 'node:http';
-import type { RequestOptions } from 'node:https';
-import { BlockList, isIP } from 'node:net';
+/** The proxy on the way to the API server. */
+import { once } from 'node:events';
+import http from 'node:http';
+import https from 'node:https';
+import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { TLSSocket } from 'node:tls';
+import { findProxyVariable, isExcepted } from '../base/proxy.ts';
 import type { Credentials } from './contract.ts';
 import { ConfigurationError } from './errors.ts';
 
-/** A proxy that stays silent must not keep the process alive. */
-const PROXY_TIMEOUT_MS = 30_000;
+const HANDSHAKE_MS = 30_000;
 
 /** `configured`: the cluster's proxy-url, which no variable overrides. */
 export function findProxy(
@@ -17,11 +18,8 @@ export function findProxy(
   env: Readonly<Record<string, string | undefined>>,
 ): URL | undefined {
   if (configured) return parseProxy('proxy-url in the kubeconfig', configured);
-  const name = server.protocol === 'https:' ? 'HTTPS_PROXY' : 'HTTP_PROXY';
-  const address = env[name] || env[name.toLowerCase()];
-  const exceptions = `localhost,127.0.0.0/8,::1,${env['NO_PROXY'] || env['no_proxy'] || ''}`.toLowerCase().split(',');
-  if (!address || exceptions.some((entry) => covers(entry.trim(), server))) return undefined;
-  return parseProxy(name, address.includes('://') ? address : `http://${address}`);
+  const variable = findProxyVariable(server, env);
+  return variable && !isExcepted(server, env) ? parseProxy(variable.name, variable.value) : undefined;
 }
 
 function parseProxy(field: string, address: string): URL {
@@ -30,65 +28,47 @@ function parseProxy(field: string, address: string): URL {
   throw new ConfigurationError(`${field} is no URL that begins with http://, https:// or socks5://`);
 }
 
-/** An entry of NO_PROXY is `*`, a range of addresses, or an address or domain with an optional port. */
-function covers(entry: string, server: URL): boolean {
-  if (entry === '*') return true;
-  const host = server.hostname.replace(/^\[|\]$/g, '');
-  const port = server.port || (server.protocol === 'https:' ? '443' : '80');
-  const [, bracketed, plain, wantedPort = port] = /^(?:\[(.*)\]|([^:]*)):(\d+)$/.exec(entry) ?? [];
-  const [name = '', bits] = (bracketed ?? plain ?? entry).split('/');
-  if (name === '' || wantedPort !== port) return false;
-  if (isIP(name) === 0) {
-    const domain = name.replace(/^\*\./, '.');
-    return isIP(host) === 0 && (host === domain || host.endsWith(domain.startsWith('.') ? domain : `.${domain}`));
+/** These agents do not keep connections alive, so they need no closing. */
+export async function createProxyAgent(server: URL, proxy: URL, tls: Credentials['tls']): Promise<http.Agent> {
+  const options: https.AgentOptions = { ...tls, allowPartialTrustChain: true };
+  if (proxy.protocol.startsWith('http'))
+    return server.protocol === 'https:'
+      ? new TunnelAgent({ ...options, proxyEnv: { HTTPS_PROXY: proxy.href } })
+      : new http.Agent({ proxyEnv: { HTTP_PROXY: proxy.href } });
+  const { SocksProxyAgent } = await import('socks-proxy-agent');
+  class SocksAgent extends SocksProxyAgent {
+    // The library gives a request its socket in the middle of the TLS handshake. If the server has answered by then,
+    // Node.js takes the unread bytes for a stray response, and fails the request.
+    override async connect(...given: Parameters<InstanceType<typeof SocksProxyAgent>['connect']>) {
+      const socket = await super.connect(...given);
+      if (socket instanceof TLSSocket) await guardHandshake(socket, once(socket, 'secureConnect'));
+      return socket;
+    }
   }
-  const [family, max] = isIP(name) === 4 ? (['ipv4', 32] as const) : (['ipv6', 128] as const);
-  if (isIP(host) !== isIP(name) || (bits !== undefined && !(/^\d+$/.test(bits) && Number(bits) <= max))) return false;
-  const range = new BlockList();
-  range.addSubnet(name, Number(bits ?? max), family);
-  return range.check(host, family);
+  // kubectl lets a SOCKS proxy look up the server's name, which often only that side knows. The agent has its own limit
+  // for connecting. With ours, it would also cut a quiet watch.
+  return new SocksAgent(proxy.href.replace(/^socks5:/, 'socks5h:'), options);
 }
 
-/**
- * client-node has the agents for HTTP and SOCKS proxies. They do not keep connections alive, so they need no closing.
- */
-export async function createProxyAgent(server: URL, proxy: URL, tls: Credentials['tls']): Promise<Agent> {
-  // The file rather than the package: its index loads a class for every kind of Kubernetes as well.
-  const { KubeConfig } = await import('@kubernetes/client-node/dist/config.js');
-  const config = new KubeConfig();
-  // kubectl lets a SOCKS proxy look up the server's name, which often only that side knows.
-  const proxyUrl = proxy.href.replace(/^socks5:/, 'socks5h:');
-  config.loadFromClusterAndUser({ name: 'c', server: server.href, skipTLSVerify: false, proxyUrl }, { name: 'u' });
-  // The agent for SOCKS has its own limit for connecting. With this one, it would also cut a quiet watch.
-  const options: RequestOptions = { ...tls, ...(proxy.protocol.startsWith('http') && { timeout: PROXY_TIMEOUT_MS }) };
-  await config.applyToHTTPSOptions(options);
-  const agent = options.agent as Agent & { options: object };
-  Object.assign(agent.options, { allowPartialTrustChain: true });
-  handOverAfterHandshake(agent);
-  return agent;
+/** Node's agent leaves its connection open if the proxy refuses, and waits for the TLS handshake without a limit. */
+class TunnelAgent extends https.Agent {
+  override createConnection(options: https.RequestOptions, done: (error: Error | null, tunnel: Duplex) => void) {
+    const { promise, resolve, reject } = Promise.withResolvers<void>();
+    const socket = super.createConnection(options, (error, tunnel) => {
+      if (error) reject(error);
+      else resolve();
+      done(error, tunnel);
+    }) as Socket;
+    guardHandshake(socket, promise).catch(() => socket.destroy());
+    return socket;
+  }
 }
 
-/**
- * These agents give a request its socket in the middle of the TLS handshake. If the server has answered by then,
- * Node.js takes the unread bytes for a stray response, and fails the request. Its own agents for proxies wait for the
- * handshake.
- */
-function handOverAfterHandshake(agent: Agent): void {
-  const connect = agent.createConnection.bind(agent);
-  agent.createConnection = (options, done) => {
-    const handOver = (error: Error | null, socket: Duplex): void => {
-      if (!(socket instanceof TLSSocket)) {
-        done?.(error, socket);
-        return;
-      }
-      const fail = (cause: Error) => done?.(cause, socket);
-      const giveUp = () => socket.destroy(new Error(`no TLS handshake within ${PROXY_TIMEOUT_MS} ms`));
-      // A request that has given up cannot close this socket, so the socket must not keep the process alive.
-      socket.unref().once('error', fail).setTimeout(PROXY_TIMEOUT_MS, giveUp);
-      socket.once('secureConnect', () => done?.(null, socket.ref().off('error', fail).setTimeout(0, giveUp)));
-    };
-    const socket = connect(options, handOver);
-    if (socket) handOver(null, socket);
-    return undefined;
-  };
+/** A request that has given up cannot close this socket yet, so the socket must not keep the process alive. */
+async function guardHandshake(socket: Socket, handshake: Promise<unknown>): Promise<void> {
+  const giveUp = () => socket.destroy(new Error(`no TLS handshake within ${HANDSHAKE_MS} ms`));
+  using _limit = setTimeout(giveUp, HANDSHAKE_MS).unref();
+  socket.unref();
+  await handshake;
+  socket.ref();
 }

@@ -1,6 +1,9 @@
+import { once } from 'node:events';
+import { get } from 'node:https';
+import { type AddressInfo, createServer } from 'node:net';
 import { expect, test } from '@jest/globals';
 import * as fc from 'fast-check';
-import { findProxy } from '../../src/kube/api-proxy.ts';
+import { createProxyAgent, findProxy } from '../../src/kube/api-proxy.ts';
 
 const isDirect = (server: string, NO_PROXY: string) =>
   findProxy(new URL(`https://${server}`), undefined, { HTTPS_PROXY: 'proxy.test:3128', NO_PROXY }) === undefined;
@@ -33,4 +36,17 @@ test('an entry of NO_PROXY that makes no sense does not disturb the next one', a
     isDirect(server, `${entry},10.0.0.0/8,fd00::/8`),
   );
   await fc.assert(property, { seed: 1, numRuns: 500 });
+});
+
+test('the connection to a proxy that refuses is closed, so that the process can end', async () => {
+  await using proxy = createServer().listen(0, '127.0.0.1');
+  await once(proxy, 'listening');
+  const address = `127.0.0.1:${(proxy.address() as AddressInfo).port}`;
+  const server = new URL(`https://${address}`);
+  const agent = await createProxyAgent(server, new URL(`http://${address}`), {});
+  const failed = once(get(server, { agent }), 'error');
+  const [socket] = await once(proxy, 'connection');
+  socket.once('data', () => socket.write('HTTP/1.1 407 Proxy Authentication Required\r\ncontent-length: 0\r\n\r\n'));
+  await once(socket, 'close');
+  expect((await failed)[0].message).toContain('407');
 });

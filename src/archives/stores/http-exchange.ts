@@ -5,11 +5,11 @@ import { Agent as HttpsAgent, request as overHttps } from 'node:https';
 import { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { cureWords } from '../../base/cure-words.ts';
+import { proxyFrom } from '../../base/proxy.ts';
 import { isPage } from './parse-answers.ts';
 import type { RetryLimits } from './remote-store.ts';
 import { type Read, startIn } from './resume-reading.ts';
 import { StoreError } from './store.ts';
-import { proxyFrom } from './store-proxy.ts';
 import {
   answerLimit,
   attempts,

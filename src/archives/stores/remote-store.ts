@@ -4,6 +4,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { proxyFrom } from '../../base/proxy.ts';
 import { NEW_POD_MS, probeServer } from '../../base/reach.ts';
 import { checkKey, readFirst, readingsOf } from './archive-key.ts';
 import { detectContentType } from './content-type.ts';
@@ -19,7 +20,6 @@ import {
   StoreError,
 } from './store.ts';
 import { notLockableError, type StoreOperation, stoppedError } from './store-operation.ts';
-import { proxyFrom } from './store-proxy.ts';
 import { silence } from './store-transfer.ts';
 
 export interface ObjectHead {

@@ -4,8 +4,8 @@ import https from 'node:https';
 import type { Observation } from '../../api/conditions.ts';
 import { HEARTBEAT_LABEL } from '../../api/policy.ts';
 import type { Environment } from '../../archives/stores/store.ts';
-import { proxyFrom } from '../../archives/stores/store-proxy.ts';
 import { bareText } from '../../archives/stores/store-secret.ts';
+import { proxyFrom } from '../../base/proxy.ts';
 import type { Secret } from '../../kube/kinds.ts';
 
 export type HeartbeatResult = Pick<Observation, 'status' | 'reason' | 'message'>;

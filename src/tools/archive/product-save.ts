@@ -3,8 +3,8 @@ import { type ProxyEnv, validateHeaderName, validateHeaderValue } from 'node:htt
 import { unescape as decode } from 'node:querystring';
 import type { Product } from '../../api/external.ts';
 import type { ArchiveWriting } from '../../archives/format/types.ts';
-import { proxyFrom } from '../../archives/stores/store-proxy.ts';
 import { readMachineAuthorities } from '../../base/client-tls.ts';
+import { findProxyVariable, proxyFrom } from '../../base/proxy.ts';
 import { accessIn, bareToken } from '../../engines/connection-credentials.ts';
 import { givenIn } from '../../engines/endpoints.ts';
 import { SOCKET_URL } from '../../engines/products/connections.ts';
@@ -92,20 +92,11 @@ export function parseAddress(
   };
 }
 
-/**
- * The proxy of the machine. Like Go, it takes one without a scheme for HTTP, and reads only the variable for the
- * address's scheme.
- */
 function findProxy(env: Terminal['env'], url: string): ProxyEnv | undefined {
-  const key = url.startsWith('https:') ? 'HTTPS_PROXY' : 'HTTP_PROXY';
-  const name = [key, key.toLowerCase()].find((spelling) => env[spelling]);
-  if (name === undefined || leadsNowhere(url)) return undefined;
-  const value = env[name]!.includes('://') ? env[name]! : `http://${env[name]}`;
-  return proxyFrom(
-    undefined,
-    { [key]: checkProxy({ name, value }), NO_PROXY: env['NO_PROXY'] || env['no_proxy'] },
-    url,
-  );
+  const variable = leadsNowhere(url) ? undefined : findProxyVariable(new URL(url), env);
+  if (variable === undefined) return undefined;
+  const { NO_PROXY, no_proxy } = env;
+  return proxyFrom(undefined, { [variable.name]: checkProxy(variable), NO_PROXY, no_proxy }, url);
 }
 
 function checkProxy({ name, value }: Variable): string {

@@ -3,7 +3,6 @@ import { cureWords } from '../../../base/cure-words.ts';
 import { isPassing } from '../http-exchange.ts';
 import { StoreError, type StoreErrorCode } from '../store.ts';
 import { type Attempt, operationError, type StoreOperation } from '../store-operation.ts';
-import { proxyName } from '../store-proxy.ts';
 import { isBusy, isLasting, parseRetryAfter, silence } from '../store-transfer.ts';
 import { busy, denied, full, locked, type Meaning, meanings, policy } from './s3-answers.ts';
 import { comeBack } from './s3-exchange.ts';
@@ -221,4 +220,9 @@ function connectionMeaning(failure: S3Failure, spec: S3Spec): Meaning | undefine
 /** The server's name for messages. */
 export function serverOf({ endpoint, region }: S3Spec): string {
   return endpoint ?? `AWS in ${region}`;
+}
+
+/** The proxy's name for messages, without the credentials that its URL may have. */
+function proxyName(url: string): string {
+  return URL.parse(url)?.host ?? 'the proxy';
 }

@@ -6,7 +6,7 @@ import { inspect } from 'node:util';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/globals';
 import { parseOutcome } from '../../../../src/archives/contract/job-result.ts';
 import { S3Store } from '../../../../src/archives/stores/s3/s3.ts';
-import { proxyFrom } from '../../../../src/archives/stores/store-proxy.ts';
+import { proxyFrom } from '../../../../src/base/proxy.ts';
 import { issueLeaf, newAuthority } from '../../../../src/operator/tls/x509.ts';
 import { runJob } from '../../../../src/tools/jobs/job-command.ts';
 import { newFolder } from '../../../setup/folder.ts';
