@@ -11,8 +11,8 @@
 import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join, relative, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { crdFiles } from '../../src/api/crd.ts';
 import { kinds } from '../../src/api/kinds.ts';
+import { crdFiles } from './crd-files.ts';
 import { componentFiles } from './kustomize.ts';
 
 const root = resolve(import.meta.dirname, '../..');

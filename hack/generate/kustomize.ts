@@ -1,7 +1,7 @@
 /** The kustomize component that tells which fields of our kinds name other objects. */
 import { parse, stringify } from 'yaml';
-import { crdFiles } from '../../src/api/crd.ts';
 import { kinds } from '../../src/api/kinds.ts';
+import { crdFiles } from './crd-files.ts';
 
 const GROUP = 'raftsman.dev';
 

@@ -1,5 +1,4 @@
 /** Turns a kind's schema into its CustomResourceDefinition, and that into the YAML that is checked in. */
-import { stringify } from 'yaml';
 import { isObject } from './is-object.ts';
 import type { AnyKind } from './kinds.ts';
 import { group } from './meta.ts';
@@ -137,25 +136,4 @@ export function customResourceDefinition(
       ],
     },
   };
-}
-
-const notice = '# Generated from src/api by `make generate`. Do not edit: change the schema and generate again.\n';
-
-/** YAML that means the same in versions 1.1 (kubectl, Helm) and 1.2: words like `on` and `no` are quoted. */
-export function yamlOf(definition: CustomResourceDefinition): string {
-  const body = stringify(definition, { version: '1.1', lineWidth: 120, aliasDuplicateObjects: false });
-  return `${notice}${body}`;
-}
-
-/** File name to content, for `crds/`. */
-export function crdFiles(
-  definitions: readonly AnyKind[],
-  annotations?: Readonly<Record<string, string>>,
-): ReadonlyMap<string, string> {
-  return new Map(
-    definitions.map((definition) => {
-      const crd = customResourceDefinition(definition, annotations);
-      return [`${crd.metadata.name}.yaml`, yamlOf(crd)] as const;
-    }),
-  );
 }

@@ -6,6 +6,9 @@ import { Document, visit } from 'yaml';
  * are.
  */
 const unprintable = /[\x7f-\x9f\u2028\u2029\ufeff\ufffe\uffff]/g;
+/** For quoted text of YAML, and for JSON, which leaves them as they are although some would steer a terminal. */
+export const escapeUnprintable = (text: string): string =>
+  text.replace(unprintable, (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`);
 /** Go's YAML takes more words for numbers than either version of YAML does: `0X1F`, `0o_7`, `1_e3`. */
 const numberInGo = /^[-+]?(0x[\da-f]+|0o[0-7]+|0b[-+]?[01]+|(\.\d+|\d+(\.\d*)?)(e[-+]?\d+)?)$/i;
 /** Go's YAML also takes a time with one digit for its minutes or seconds. */
@@ -21,10 +24,12 @@ function needsQuotes(text: string): boolean {
 interface YamlOptions {
   /** Every text with several lines is a block, also where YAML cannot have it so. Only for people. */
   readonly splitsLines?: boolean;
+  /** Names stay in their order. Otherwise they are sorted, as kubectl does. */
+  readonly keepsOrder?: boolean;
 }
 
 /**
- * YAML 1.1, as kubectl reads it: `on` and `0123` keep their type. Names are sorted, and long lines are not folded.
+ * YAML 1.1, as kubectl reads it: `on` and `0123` keep their type. Long lines are not folded.
  * Maps and lists are indented here, since the library takes ten times as long for them.
  */
 export const formatYaml = (value: unknown, options: YamlOptions = {}): string => `${formatNode(value, '', options)}\n`;
@@ -37,7 +42,7 @@ function formatNode(value: unknown, indent: string, options: YamlOptions): strin
   if (typeof value !== 'object' || value === null) return indented(formatScalar(value, options), indent);
   const lines = Object.entries(value)
     .filter(([, field]) => field !== undefined)
-    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .sort(([a], [b]) => (options.keepsOrder ? 0 : a < b ? -1 : 1))
     .map(([name, field]) => {
       const own = Array.isArray(field) ? indent : inner;
       const text = formatNode(field, own, options);
@@ -80,7 +85,5 @@ function formatByLibrary(content: unknown): string {
       if (typeof node.value === 'string' && needsQuotes(node.value)) node.type = 'QUOTE_DOUBLE';
     },
   });
-  return document
-    .toString({ lineWidth: 0, doubleQuotedAsJSON: true, blockQuote: 'literal' })
-    .replace(unprintable, (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`);
+  return escapeUnprintable(document.toString({ lineWidth: 0, doubleQuotedAsJSON: true, blockQuote: 'literal' }));
 }

@@ -1,6 +1,6 @@
 /** The file with which `kubeadm init` makes a new machine the backup's control plane node. */
-import { stringify } from 'yaml';
 import { fieldAt, isJsonObject } from '../../../archives/kubernetes/object-json.ts';
+import { formatYaml } from '../../../archives/kubernetes/object-yaml.ts';
 import { type Carried, toExtraArgs } from './carried-settings.ts';
 import { hostOf } from './old-members.ts';
 import type { ControlPlaneNode, KubeadmBackup } from './read-backup.ts';
@@ -38,6 +38,5 @@ export function formatInitConfiguration(
   const local = fieldAt(configuration, 'etcd', 'local');
   const cluster = { ...configuration, etcd: { local: { ...(isJsonObject(local) && local), dataDir } } };
   const documents = [init, cluster, ...(kubeletConfiguration ? [kubeletConfiguration] : [])];
-  // kubeadm reads YAML 1.1, in which a bare `on` is no text.
-  return documents.map((object) => stringify(object, { version: '1.1', lineWidth: 0 })).join('---\n');
+  return documents.map((object) => formatYaml(object, { keepsOrder: true })).join('---\n');
 }

@@ -2,7 +2,7 @@
 import { buffer } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
 import { pack } from 'tar-stream';
-import { stringify } from 'yaml';
+import { formatYaml } from '../../../archives/kubernetes/object-yaml.ts';
 import { version } from '../../../base/version.ts';
 import {
   configMaps,
@@ -40,7 +40,7 @@ const plainScreen = { columns: 100, toned: (_: string, text: string) => text, fo
 
 const yamlOf = (objects: readonly KubeObject[]) =>
   withoutSecrets(objects)
-    .map((object) => stringify(object, { lineWidth: 0 }))
+    .map((object) => formatYaml(object, { keepsOrder: true }))
     .join('---\n');
 const textOf = (lines: readonly LogLine[]) =>
   withoutPasswords(lines.map(({ time, text }) => `${time} ${text}\n`).join(''));
