@@ -92,10 +92,3 @@ export interface UnknownQuota {
   readonly neededBytes: number;
   readonly usedBytes?: number | undefined;
 }
-
-export const formatMebibytes = (bytes: number): string => `${(bytes / 2 ** 20).toFixed(1)} MiB`;
-
-export function explainUnknownQuota({ neededBytes, usedBytes }: UnknownQuota): string {
-  const used = usedBytes === undefined ? '' : `, and the cluster uses ${formatMebibytes(usedBytes)}`;
-  return `The cluster's quota is unknown. This needs about ${formatMebibytes(neededBytes)}${used}. Check that it fits below --quota-backend-bytes: a full cluster refuses all writes`;
-}

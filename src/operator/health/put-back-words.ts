@@ -1,9 +1,10 @@
 /** What lists say of a restore that puts some keys or objects back. They have counts, and no names. */
 
-import { explainPutBackReason, explainUnknownQuota } from '../../api/put-back-reasons.ts';
+import { explainPutBackReason } from '../../api/put-back-reasons.ts';
 import { type RaftRestore, targetName } from '../../api/restore.ts';
 import type { RaftSnapshot } from '../../api/snapshot.ts';
 import { counted } from '../resources/words/units.ts';
+import { explainUnknownQuota } from '../resources/words/unknown-quota.ts';
 import { namedAs, pluginCommand } from './cluster-state.ts';
 import type { Fact, Named } from './shown.ts';
 

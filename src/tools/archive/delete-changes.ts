@@ -7,9 +7,9 @@ import { type Candidate, idOfFolder } from '../../archives/moments/histories.ts'
 import { openMoment } from '../../archives/moments/open-moment.ts';
 import { type ClusterArchives, tryPlans } from '../../archives/moments/try-plans.ts';
 import { isColdError } from '../../archives/stores/store.ts';
+import { formatSize } from '../../operator/resources/words/units.ts';
 import type { DeleteChangesCommand } from './archive-flags.ts';
 import { escapeControls } from './change-lines.ts';
-import { formatBytes } from './list.ts';
 import { openNamedKeys } from './named-keys.ts';
 import { openStoreAt } from './target.ts';
 import type { Terminal } from './terminal.ts';
@@ -80,4 +80,4 @@ async function verifyLast(
 }
 
 const describe = (objects: readonly StoredChanges[]): string =>
-  `${objects.length} ${objects.length === 1 ? 'object' : 'objects'} (${formatBytes(objects.reduce((sum, object) => sum + object.sizeBytes, 0))})`;
+  `${objects.length} ${objects.length === 1 ? 'object' : 'objects'} (${formatSize(objects.reduce((sum, object) => sum + object.sizeBytes, 0))})`;

@@ -14,6 +14,7 @@ import { type SurveyedFolder, surveyChanges } from '../../archives/moments/surve
 import { judgeUse } from '../../archives/stores/judge-use.ts';
 import { type Environment, type Store, StoreError } from '../../archives/stores/store.ts';
 import { type KnownArchive, type StoreHoldings, survey, withFacts } from '../../archives/stores/survey-archives.ts';
+import { formatSize } from '../../operator/resources/words/units.ts';
 import type { ListCommand } from './archive-flags.ts';
 import { adviseControlPlane, isControlPlane } from './control-plane-advice.ts';
 import { openStorePlace } from './store-file.ts';
@@ -160,7 +161,7 @@ async function writeTable(
   for await (const archive of archives) {
     const { held, stranger, facts = {} as NonNullable<KnownArchive['facts']> } = archive;
     const { revision = '-', keys = '-', engine = '-', verification } = facts;
-    const cells = [timestamp(held.takenAt), formatBytes(held.sizeBytes), revision, keys, engine];
+    const cells = [timestamp(held.takenAt), formatSize(held.sizeBytes), revision, keys, engine];
     const proven = verification && judgeUse(archive).fault !== 'Damaged' ? timestamp(new Date(verification.time)) : '-';
     const remark = describeFault(archive);
     row([...cells.map(String), proven], `${held.key}${remark ? ` (${remark})` : ''}`);
@@ -170,7 +171,7 @@ async function writeTable(
   const shown = count > newest.length ? `; the newest ${newest.length} are shown, --last N shows more` : '';
   const beside = others === 0 ? '' : `, and ${others} ${others === 1 ? 'file' : 'files'} that Raftsman did not write`;
   write(
-    `${count === 0 ? 'no archive' : count === 1 ? '1 archive' : `${count} archives`}${of} (${formatBytes(bytes)}) in ${location}${beside}${shown}\n`,
+    `${count === 0 ? 'no archive' : count === 1 ? '1 archive' : `${count} archives`}${of} (${formatSize(bytes)}) in ${location}${beside}${shown}\n`,
   );
   return own;
 }
@@ -270,7 +271,7 @@ function writeChanges(
         earliest ? formatTime(earliest.time) : 'no snapshot',
         formatTime(safeUntil),
         revisions,
-        formatBytes(bytes),
+        formatSize(bytes),
         folder,
       );
       const needsId = isIdGiven || folders.some((other) => other.cluster === cluster && other.folder !== folder);
@@ -283,10 +284,4 @@ function writeChanges(
     advice &&
     `\nTo restore a moment, name its revision or time:\n  spec: {source: {moment: {storeName: NAME, ${advice}}}, target: …}\n`
   );
-}
-
-export function formatBytes(bytes: number): string {
-  const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
-  const unit = Math.min(units.length - 1, bytes < 1 ? 0 : Math.floor(Math.log2(bytes) / 10));
-  return `${(bytes / 1024 ** unit).toFixed(unit === 0 ? 0 : 1)} ${units[unit]}`;
 }

@@ -1,6 +1,7 @@
 /** What both command lines show of a put-back. */
-import { explainPutBackReason, explainUnknownQuota, type LeftOutReason } from '../../api/put-back-reasons.ts';
+import { explainPutBackReason, type LeftOutReason } from '../../api/put-back-reasons.ts';
 import type { WrittenCounts } from '../../archives/contract/job-result.ts';
+import { explainUnknownQuota } from '../../operator/resources/words/unknown-quota.ts';
 import type { NameList, Topic } from './name-list.ts';
 import type { PreviewCounts } from './preview-counts.ts';
 import type { Named } from './put-back-way.ts';

@@ -48,10 +48,10 @@ describe('raftsman archive list', () => {
     const gap = ['-', '-', '-', '-'];
     expect(lines.slice(0, 5)).toEqual([
       ['TAKEN', 'SIZE', 'REVISION', 'KEYS', 'ENGINE', 'PROVEN', 'KEY'],
-      ['2026-12-01T10:00:00Z', '5 B', ...gap, 'prod/demo/first-0badcafe.snap'],
-      ['2026-12-02T10:00:00Z', '5 B', ...gap, 'prod/other/third-0badcafe.snap'],
-      ['2026-12-03T09:59:58Z', '6 B', '41', '7', 'Etcd', '2026-12-04T00:00:00Z', 'prod/demo/second-0badcafe.snap'],
-      [`3 archives (16 B) in ${folder}/kept, and 1 file that Raftsman did not write`],
+      ['2026-12-01T10:00:00Z', '5 bytes', ...gap, 'prod/demo/first-0badcafe.snap'],
+      ['2026-12-02T10:00:00Z', '5 bytes', ...gap, 'prod/other/third-0badcafe.snap'],
+      ['2026-12-03T09:59:58Z', '6 bytes', '41', '7', 'Etcd', '2026-12-04T00:00:00Z', 'prod/demo/second-0badcafe.snap'],
+      [`3 archives (16 bytes) in ${folder}/kept, and 1 file that Raftsman did not write`],
     ]);
     expect(out).toContain('{archive: {storeName: NAME, key: prod/demo/second-0badcafe.snap}}');
   });
@@ -61,7 +61,7 @@ describe('raftsman archive list', () => {
     expect((await list('--namespace=prod', '--last=1')).out).toMatch(
       /^TAKEN.*\n.*second.*\n3 archives.*newest 1 are shown/,
     );
-    expect((await list('--namespace=none')).out).toBe(`no archive of namespace none (0 B) in ${folder}/kept\n`);
+    expect((await list('--namespace=none')).out).toBe(`no archive of namespace none (0 bytes) in ${folder}/kept\n`);
   });
 
   test('takes a cluster as NAMESPACE/NAME, as the other commands do', async () => {

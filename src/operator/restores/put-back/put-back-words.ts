@@ -6,7 +6,7 @@ import { isExternal } from '../../../api/cluster.ts';
 import { deletesHistory, fillNearQuota } from '../../../api/compaction.ts';
 import { upTo } from '../../../api/conditions.ts';
 import type { PutBack } from '../../../api/put-back.ts';
-import { explainPutBackReason, explainUnknownQuota } from '../../../api/put-back-reasons.ts';
+import { explainPutBackReason } from '../../../api/put-back-reasons.ts';
 import type { RaftRestore, RaftRestoreStatus } from '../../../api/restore.ts';
 import { timestamp } from '../../../api/timestamp.ts';
 import { findDataTime } from '../../health/restore-words.ts';
@@ -14,6 +14,7 @@ import { formatUtc } from '../../health/time-words.ts';
 import { adviseRestart, mayAffectCaches } from '../../resources/clients/affected-clients.ts';
 import { compactsByFlag, findQuotaGuard, RETENTION_FLAG } from '../../resources/space/quota-guard.ts';
 import { counted } from '../../resources/words/units.ts';
+import { explainUnknownQuota } from '../../resources/words/unknown-quota.ts';
 import { safetyNameOf } from '../source/safety-snapshot.ts';
 import type { PutBackContext } from './put-back-types.ts';
 

@@ -2,10 +2,11 @@
  * Writes the changes of a plan in transactions. Each change has its own condition, so a client's newer write wins, and
  * stops no other change.
  */
-import { formatMebibytes, type UnknownQuota } from '../../../api/put-back-reasons.ts';
+import type { UnknownQuota } from '../../../api/put-back-reasons.ts';
 import { EngineError } from '../../../base/engine-error.ts';
 import { runSideBySide } from '../../../base/side-by-side.ts';
 import type { Found, KeyChange, LiveKeys } from '../../../engines/live-keys.ts';
+import { formatSize } from '../../../operator/resources/words/units.ts';
 import { PutBackError } from '../put-back-way.ts';
 import type { PlannedChange } from './key-changes.ts';
 import type { KeyState } from './key-state.ts';
@@ -39,7 +40,7 @@ async function expectSpace(bytes: number, live: LiveKeys): Promise<UnknownQuota 
   if (freeBytes >= bytes) return undefined;
   throw new PutBackError(
     'PUT_BACK_NO_ROOM',
-    `the keys need about ${formatMebibytes(bytes)}, and the cluster has ${formatMebibytes(freeBytes)} left below its quota. A full cluster refuses the writes of all clients. Raise the quota, or take a snapshot and compact the cluster. Then put back again`,
+    `the keys need about ${formatSize(bytes)}, and the cluster has ${formatSize(freeBytes)} left below its quota. A full cluster refuses the writes of all clients. Raise the quota, or take a snapshot and compact the cluster. Then put back again`,
   );
 }
 
