@@ -1,6 +1,7 @@
 /** Explains why members with users refuse a request, and names the command that grants the right. */
 import { X509Certificate } from 'node:crypto';
 import { EngineError, NotAllowedError } from '../base/engine-error.ts';
+import { quoteWord } from '../base/quote-word.ts';
 import { EtcdError } from '../etcd/errors.ts';
 import type { Access } from './connection-credentials.ts';
 
@@ -11,13 +12,12 @@ export function commonNameOf(certificate: string | Uint8Array): string | undefin
   return (Array.isArray(CN) ? CN.at(-1) : CN) || undefined;
 }
 
-const quoted = (name: string): string => (/^[\w.@-]+$/.test(name) ? name : `'${name.replaceAll("'", `'\\''`)}'`);
 /** For a user that exists. */
-export const grantingRoot = (user: string): string => `etcdctl user grant-role ${quoted(user)} root`;
+export const grantingRoot = (user: string): string => `etcdctl user grant-role ${quoteWord(user)} root`;
 
 /** The command with which root creates the user for certificates with this common name. */
 export const lettingIn = (user: string): string =>
-  `etcdctl user add ${quoted(user)} --no-password && ${grantingRoot(user)}`;
+  `etcdctl user add ${quoteWord(user)} --no-password && ${grantingRoot(user)}`;
 
 const SECRETS = 'a Secret of spec.external.secretNames';
 

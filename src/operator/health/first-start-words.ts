@@ -1,10 +1,10 @@
 /** What the screens and events say of the data that a new cluster has started with, or missed. */
 import type { AnyCluster } from '../../api/cluster.ts';
 import { type FirstStart, UNREAD } from '../../api/first-start.ts';
+import { quoteWord } from '../../base/quote-word.ts';
 import { DAY_MS } from '../../base/time-units.ts';
 import { ACCEPT_LOSS, ANY_LOSS } from '../resources/labels.ts';
 import { kubectlCommand, namedAs, pluginCommand } from './cluster-state.ts';
-import { quoteWord } from './context-flag.ts';
 import type { ClusterDetails } from './shown.ts';
 import { formatUtc } from './time-words.ts';
 

@@ -3,12 +3,12 @@ import { type AnyCluster, isExternal, productOf } from '../../api/cluster.ts';
 import { isTrue } from '../../api/conditions.ts';
 import type { RaftSnapshot } from '../../api/snapshot.ts';
 import { listBeforeKubernetes } from '../../archives/contract/same-kubernetes.ts';
+import { quoteWord } from '../../base/quote-word.ts';
 import { isRestored } from '../resources/backups/cluster-backups.ts';
 import { isSound } from '../resources/backups/restorable.ts';
 import { TAKEN_AT } from '../resources/labels.ts';
 import { counted } from '../resources/words/units.ts';
 import { namedAs, pluginCommand } from './cluster-state.ts';
-import { quoteWord } from './context-flag.ts';
 import type { LostHistoryRow, SnapshotRow } from './shown.ts';
 import { formatUtc } from './time-words.ts';
 

@@ -9,7 +9,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { constants, tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { isExternal, type RaftCluster } from '../../api/cluster.ts';
-import { quoteWord } from '../../operator/health/context-flag.ts';
+import { quoteWord } from '../../base/quote-word.ts';
 import type { Named } from '../../operator/health/shown.ts';
 import { wantsUsers } from '../../operator/resources/clients/users-state.ts';
 import { findUser } from './connect-user.ts';

@@ -5,7 +5,8 @@
 import { html, type TemplateResult } from 'lit-html';
 import { keyed } from 'lit-html/directives/keyed.js';
 import { live } from 'lit-html/directives/live.js';
-import { formatContextFlag, quoteWord } from '../../health/context-flag.ts';
+import { quoteWord } from '../../../base/quote-word.ts';
+import { formatContextFlag } from '../../health/context-flag.ts';
 
 /** The event for which the page is drawn again. */
 export const FILLED = 'filled';

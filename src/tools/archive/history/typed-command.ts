@@ -1,14 +1,8 @@
 /** Commands that `raftsman archive` advises, as a person types them in a shell. */
+
+import { quoteWord } from '../../../base/quote-word.ts';
 import type { HistoryCommand } from '../history-flags.ts';
 import type { MembersNamed } from '../source-flags.ts';
-
-/** A word with characters that a terminal would act on is written as bash and zsh take them. */
-export function quoteWord(word: string): string {
-  if (/^[\w@%+=:,./-]+$/.test(word)) return word;
-  if (!/\p{C}/u.test(word)) return `'${word.replaceAll("'", "'\\''")}'`;
-  const toHex = (characters: string) => Buffer.from(characters).toString('hex').replace(/../g, '\\x$&');
-  return `$'${word.replace(/[\p{C}'\\]/gu, toHex)}'`;
-}
 
 export const formatCommand = (words: readonly string[]): string => words.map(quoteWord).join(' ');
 

@@ -1,5 +1,7 @@
 /** What `restore-kubeadm` tells a person about a new machine. */
-import { formatCommand, quoteWord } from '../history/typed-command.ts';
+
+import { quoteWord } from '../../../base/quote-word.ts';
+import { formatCommand } from '../history/typed-command.ts';
 import { KUBERNETES_FOLDER, type KubeadmCommand } from '../kubeadm-flags.ts';
 import { initFile, type RestoreRecord } from './data-folder.ts';
 import type { MachineNeeds } from './machine-needs.ts';

@@ -1,5 +1,6 @@
 /** The commands that a person types on the other control plane nodes. That person may have no manual. */
-import { quoteWord } from '../history/typed-command.ts';
+
+import { quoteWord } from '../../../base/quote-word.ts';
 import { KUBERNETES_FOLDER } from '../kubeadm-flags.ts';
 import { hostOf } from './old-members.ts';
 import { activeFolder, parkedFolder, podNames } from './static-pods.ts';

@@ -1,5 +1,7 @@
 /** What `restore-kubeadm` tells a person about a restore that it has begun. */
-import { formatCommand, quoteWord } from '../history/typed-command.ts';
+
+import { quoteWord } from '../../../base/quote-word.ts';
+import { formatCommand } from '../history/typed-command.ts';
 import { KUBERNETES_FOLDER, type KubeadmCommand, toRequestWords } from '../kubeadm-flags.ts';
 import { databaseOf, type RestoreRecord } from './data-folder.ts';
 import { describeJoin } from './other-nodes.ts';

@@ -10,8 +10,8 @@
 import { type AnyCluster, isExternal } from '../../../api/cluster.ts';
 import { decryptHistory } from '../../../archives/kubernetes/decrypted-history.ts';
 import { readEncryptionConfig } from '../../../archives/kubernetes/encryption-config.ts';
+import { quoteWord } from '../../../base/quote-word.ts';
 import { pluginCommand } from '../../../operator/health/cluster-state.ts';
-import { quoteWord } from '../../../operator/health/context-flag.ts';
 import { expectKnownObjects } from '../../archive/history/absent.ts';
 import { ChangeDiffs, describeQuiet } from '../../archive/history/change-diffs.ts';
 import { toKeyFilter } from '../../archive/history/key-filter.ts';

@@ -1,9 +1,9 @@
 /** How `changes` ends after a list of deletions: the commands that bring back the lost keys with their last values. */
 import { type AnyCluster, isExternal } from '../../../api/cluster.ts';
+import { quoteWord } from '../../../base/quote-word.ts';
 import { pluginCommand } from '../../../operator/health/cluster-state.ts';
 import { formatBeforeDeletion, ONE_BY_ONE } from '../../../operator/health/key-drop-words.ts';
 import { counted } from '../../../operator/resources/words/units.ts';
-import { quoteWord } from '../../archive/history/typed-command.ts';
 import { selectionLimits } from '../../put-back/keys/key-state.ts';
 import type { KeySelection } from '../../put-back/selection.ts';
 import { formatHistoryFlags } from '../flags/plugin-flags.ts';

@@ -1,7 +1,7 @@
 /** An object of Kubernetes, in the words that `undelete` takes. */
 import { kindOfKey, matchesKind, type ObjectKey, qualifyResource } from '../../../archives/kubernetes/object-keys.ts';
+import { quoteWord } from '../../../base/quote-word.ts';
 import { pluginCommand } from '../../../operator/health/cluster-state.ts';
-import { quoteWord } from '../../../operator/health/context-flag.ts';
 import type { Named } from '../../../operator/health/shown.ts';
 import { plain } from '../screen.ts';
 

@@ -2,7 +2,8 @@
  * `undelete CLUSTER undo`: prints the commands that delete the objects again. Deleting them in etcd would skip their
  * finalizers.
  */
-import { quoteWord } from '../../../operator/health/context-flag.ts';
+
+import { quoteWord } from '../../../base/quote-word.ts';
 import { formatKindAndName, listOutermost } from '../../put-back/name-list.ts';
 import type { Named } from '../../put-back/put-back-way.ts';
 import { plain } from '../screen.ts';
