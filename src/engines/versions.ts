@@ -1,19 +1,17 @@
 /** Versions of the form 3.6.18, as both engines of today write them. */
+
+import type { SemVer } from 'semver';
+// The whole package has a stub in the bundle, so that fastify does not load it into members.
+import parse from 'semver/functions/parse.js';
 import type { RaftClusterSpec } from '../api/cluster.ts';
 import type { EngineProfile } from './profile.ts';
 
-export interface Version {
-  readonly major: number;
-  readonly minor: number;
-  readonly patch: number;
-  /** What follows a dash. */
-  readonly pre: string;
-}
+export type Version = SemVer;
 
+/** The text may become an image's tag, so it must have no blanks and no `+build`, which the library would skip. */
 export function parseVersion(text: string): Version | undefined {
-  const match = /^v?(\d{1,6})\.(\d{1,6})\.(\d{1,6})(?:-([0-9A-Za-z.-]{1,32}))?$/.exec(text);
-  if (!match) return undefined;
-  return { major: Number(match[1]), minor: Number(match[2]), patch: Number(match[3]), pre: match[4] ?? '' };
+  const version = parse(text);
+  return version?.version === text.replace(/^v/, '') ? version : undefined;
 }
 
 /**
@@ -32,18 +30,7 @@ export function orderedVersion(
 
 export const isVersion = (text: string): boolean => parseVersion(text) !== undefined;
 
-export const versionText = ({ major, minor, patch, pre }: Version): string =>
-  `${major}.${minor}.${patch}${pre === '' ? '' : `-${pre}`}`;
-
 /** A sentence about a text that is no version. */
 export function invalidVersion(text: string, example = '3.6.18'): string | undefined {
   return isVersion(text) ? undefined : `"${text}" is not a version: write it as ${example}`;
-}
-
-/** Negative when `a` is older. A version with a dash is older than that without. */
-export function compareVersions(a: Version, b: Version): number {
-  const byNumber = a.major - b.major || a.minor - b.minor || a.patch - b.patch;
-  if (byNumber !== 0 || a.pre === b.pre) return byNumber;
-  if (a.pre === '' || b.pre === '') return a.pre === '' ? 1 : -1;
-  return a.pre < b.pre ? -1 : 1;
 }

@@ -1,6 +1,6 @@
 /** Which flags `etcd --help` lists, by minor version. */
 import { nearest } from '../../base/did-you-mean.ts';
-import { compareVersions, parseVersion, type Version } from '../versions.ts';
+import type { Version } from '../versions.ts';
 import { isBefore, minorOf, newestOf } from './releases.ts';
 
 const words = (text: string): readonly string[] => text.trim().split(/\s+/);
@@ -128,7 +128,7 @@ function nameIn(name: string, value: string, version: Version, given = ''): Targ
 export function unknownIn(flags: EtcdFlags, version: Version): string[] {
   const newest = newestOf(version);
   // A later release may have flags that this table cannot know of.
-  if (newest === undefined || compareVersions(version, parseVersion(newest)!) > 0) return [];
+  if (newest === undefined || version.compare(newest) > 0) return [];
   const isKnown = (name: string) =>
     [always, ignored, renamed, v2].some((set) => set.has(name)) ||
     name === gates ||

@@ -1,6 +1,6 @@
 /** What is known of etcd's releases. All code that depends on a version looks it up here. */
 import type { VersionChange } from '../profile.ts';
-import { compareVersions, invalidVersion, parseVersion, type Version, versionText } from '../versions.ts';
+import { invalidVersion, parseVersion, type Version } from '../versions.ts';
 
 /** One minor version. */
 interface Minor {
@@ -125,7 +125,7 @@ function isIn(version: Version, { first, mended }: KnownFault): boolean {
 }
 
 /** The newest known release of the same minor version. Undefined for an unknown minor version. */
-export function newestOf(version: Version): string | undefined {
+export function newestOf(version: MinorVersion): string | undefined {
   return minors.find(({ newest }) => compareMinors(parseVersion(newest)!, version) === 0)?.newest;
 }
 
@@ -137,10 +137,12 @@ function firstBefore(version: Version): string | undefined {
   return minors.find(({ newest }) => compareMinors(parseVersion(newest)!, version) === 0)?.after;
 }
 
-export const isBefore = (version: Version, text: string): boolean => compareVersions(version, parseVersion(text)!) < 0;
+export const isBefore = (version: Version, text: string): boolean => version.compare(text) < 0;
+
+type MinorVersion = Pick<Version, 'major' | 'minor'>;
 
 /** Negative when the minor version of `a` is older. */
-function compareMinors(a: Version, b: Version): number {
+function compareMinors(a: MinorVersion, b: MinorVersion): number {
   return a.major - b.major || a.minor - b.minor;
 }
 
@@ -148,7 +150,7 @@ export const minorOf = ({ major, minor }: Version): string => `${major}.${minor}
 
 /** The release that people are told to use of this minor version: the newest known one. */
 function releaseOf(major: number, minor: number): string {
-  return newestOf({ major, minor, patch: 0, pre: '' }) ?? `${major}.${minor}`;
+  return newestOf({ major, minor }) ?? `${major}.${minor}`;
 }
 
 /** The version for a cluster that is restored from an archive of members of this version. Undefined: the default. */
@@ -201,7 +203,7 @@ export function versionChange(from: string, to: string, running: readonly string
   if (source === undefined) return refuse(`the members say that they run "${from}", which is not a version`);
   const versions = running.flatMap((text) => parseVersion(text) ?? []);
   // A cluster speaks the version of its oldest member until all have left it, and until then the others can go back.
-  const first = versions.reduce((a, b) => (compareVersions(a, b) <= 0 ? a : b), source);
+  const first = versions.reduce((a, b) => (a.compare(b) <= 0 ? a : b), source);
   if (target.major !== first.major)
     return refuse(`etcd ${minorOf(first)} cannot become ${to}: there is no way from one major version to another`);
   if (target.minor < first.minor - 1)
@@ -218,13 +220,13 @@ export function versionChange(from: string, to: string, running: readonly string
   const least = firstBefore(target);
   if (compareMinors(target, first) > 0 && least !== undefined && isBefore(first, least))
     return refuse(
-      `etcd ${minorOf(target)} takes over from ${least} or later, and a member runs ${versionText(first)}: update to ${newestOf(first) ?? least} before ${to}`,
+      `etcd ${minorOf(target)} takes over from ${least} or later, and a member runs ${first.version}: update to ${newestOf(first) ?? least} before ${to}`,
     );
   const fault = stopOf(target);
   // A version that some members run already was chosen before its fault was known here.
-  const isNew = [source, ...versions].every((version) => compareVersions(version, target) !== 0);
+  const isNew = [source, ...versions].every((version) => version.compare(target) !== 0);
   if (fault !== undefined && isNew) return refuse(`etcd ${to} has a fault: ${fault.what}. Take ${fault.take} instead`);
   if (goesBack) return { kind: 'downgrade', to: minorOf(target) };
-  if (compareVersions(source, target) === 0) return { kind: 'same' };
+  if (source.compare(target) === 0) return { kind: 'same' };
   return { kind: source.minor === target.minor ? 'patch' : 'minor' };
 }

@@ -4,7 +4,7 @@ import { hasDamagedData, hasLostAllData, isExternal, quotaOf } from '../../../ap
 import { findCondition } from '../../../api/conditions.ts';
 import { targetName } from '../../../api/restore.ts';
 import { profileOf } from '../../../engines/register.ts';
-import { compareVersions, orderedVersion, parseVersion } from '../../../engines/versions.ts';
+import { orderedVersion, parseVersion } from '../../../engines/versions.ts';
 import { quantity } from '../../../kube/quantity.ts';
 import { listVoters } from '../../health/majority.ts';
 import { wantsUsers } from '../../resources/clients/users-state.ts';
@@ -85,7 +85,7 @@ function findOldImage({ target: { metadata, spec, status }, settings }: WithClus
   const old = [spec.engine.image ?? [], status?.image?.split(', ') ?? []].flat().find((image) => {
     const tagged = parseVersion(orderedVersion({ image }, profileOf('Embedded')) ?? '');
     // The operator's own image is this release, whatever its tag says.
-    return image !== settings.image && tagged && compareVersions(tagged, parseVersion(OLDEST_MEMBER)!) < 0;
+    return image !== settings.image && tagged && tagged.compare(OLDEST_MEMBER) < 0;
   });
   if (old === undefined) return undefined;
   const cure = old === spec.engine.image ? 'Remove spec.engine.image' : 'Let the operator update the members';
