@@ -11,6 +11,7 @@ import {
   type PeerCertificate,
   type SecureContext,
 } from 'node:tls';
+import { decodeText } from './saved-text.ts';
 
 /** PEM. Without `ca` the public authorities that Node knows are trusted; `cert` and `key` go together. */
 export interface ClientCertificates {
@@ -25,12 +26,14 @@ export const readMachineAuthorities = (): string => [...getCACertificates(), ...
 
 /** Throws if the certificates cannot be used. `ecdhCurve`: the groups for the key exchange. */
 export function createClientContext(given: ClientCertificates, ecdhCurve?: string): SecureContext {
-  const [ca, cert, key] = [given.ca, given.cert, given.key].map((pem) => (pem === undefined ? pem : Buffer.from(pem)));
+  const [ca, cert, key] = [given.ca, given.cert, given.key].map((pem) =>
+    typeof pem === 'object' ? decodeText(pem) : pem,
+  );
   if ((cert === undefined) !== (key === undefined))
     throw new Error(`a certificate and its key are given together, and the ${cert ? 'key' : 'certificate'} is missing`);
   try {
     // OpenSSL accepts any bytes as CA certificates, and then trusts no server at all.
-    if (ca) new X509Certificate(ca);
+    if (ca !== undefined) new X509Certificate(ca);
     // The CA may be an intermediate one without its root, as for programs in Go.
     return createSecureContext({ ca, cert, key, ecdhCurve, minVersion: 'TLSv1.2', allowPartialTrustChain: true });
   } catch (error) {

@@ -1,6 +1,6 @@
 /**
- * What a wiki, a chat or a password manager does to YAML that is copied out of it. A parser's own message would not
- * name the cause.
+ * What a wiki, a chat or a password manager does to YAML or JSON that is copied out of it. A parser's own message
+ * would not name the cause.
  */
 
 const FENCE = /^(```|~~~)[\w-]*\s*$/;

@@ -1,4 +1,6 @@
 /** Finds the certificates, the user and the tokens with which to connect to members, in several Secrets or folders. */
+
+import { decodeText } from '../base/saved-text.ts';
 import type { Endpoint } from './engine.ts';
 import type { ProductIdentity } from './products/product.ts';
 
@@ -13,11 +15,8 @@ export type Given = Readonly<Partial<Record<CredentialKey, Uint8Array>>>;
 /** What endpoints have beside their address. */
 export type Access = Pick<Endpoint, 'tls' | 'user'>;
 
-/** The text without the line ending or byte order mark that editors and shells add. */
-export const textOf = (bytes: Uint8Array | undefined) =>
-  Buffer.from(bytes ?? [])
-    .toString('utf8')
-    .replace(/^\ufeff|[\r\n]+$/g, '');
+/** The text without the line ending that editors and shells add. */
+const textOf = (bytes: Uint8Array = new Uint8Array()) => decodeText(bytes).replace(/[\r\n]+$/, '');
 
 export const has = (given: Given, key: CredentialKey): boolean => textOf(given[key]) !== '';
 
@@ -55,9 +54,5 @@ export function identitiesIn(all: readonly Given[], path = 'approle'): ProductId
   ]);
 }
 
-/** No token has blanks or quotes around it, or the zeros between the letters of a file that PowerShell wrote. */
-export const bareToken = (text: string): string =>
-  text
-    .replace(/[\0\ufffd]/g, '')
-    .trim()
-    .replace(/^(["'])(.*)\1$/, '$2');
+/** No token has blanks or quotes around it. */
+export const bareToken = (text: string): string => text.trim().replace(/^(["'])(.*)\1$/, '$2');

@@ -2,9 +2,10 @@
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { parsePassword } from '../base/bare-text.ts';
 import { EngineError } from '../base/engine-error.ts';
 import { socketFileIn } from '../etcd/endpoint.ts';
-import { accessIn, credentialKeys, type Given, productKeys, textOf } from './connection-credentials.ts';
+import { accessIn, credentialKeys, type Given, productKeys } from './connection-credentials.ts';
 import type { Endpoint } from './engine.ts';
 
 /**
@@ -73,7 +74,7 @@ export async function readEndpoints(given: AccessFlags): Promise<Endpoint[]> {
   const endpoints = await withCredentials(secured, given['credentials-dir'], given['server-name']);
   const file = given['root-password-file'];
   if (file === undefined || !existsSync(file)) return endpoints;
-  const user = { name: 'root', password: textOf(await readFile(file)) };
+  const user = { name: 'root', password: parsePassword(await readFile(file)) };
   return endpoints.map((endpoint) => ({ ...endpoint, user }));
 }
 

@@ -3,6 +3,7 @@
  * an archive may have been lost with its Secret.
  */
 import { hash as digest } from 'node:crypto';
+import { parsePassword } from '../base/bare-text.ts';
 
 export const ROOT_PASSWORD_VARIABLE = 'RAFTSMAN_RESTORE_ROOT_PASSWORD';
 
@@ -13,8 +14,7 @@ const SALT_BYTES = 16;
  * same data, so the salt comes from their cluster token.
  */
 export async function hashRootPassword(value: string | undefined, token: string): Promise<string | undefined> {
-  // The operator and its Jobs read the Secret in the same way.
-  const password = value?.replace(/^\ufeff|[\r\n]+$/g, '');
+  const password = parsePassword(Buffer.from(value ?? ''));
   if (!password) return undefined;
   const { encodeBase64, hash } = await import('bcryptjs');
   return hash(password, `$2a$10$${encodeBase64(digest('sha256', token, 'buffer'), SALT_BYTES)}`);

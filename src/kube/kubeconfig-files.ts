@@ -2,11 +2,11 @@
  * Reads kubectl's files, and merges kubeconfigs as kubectl does. client-node's reader drops fields without a word, such
  * as tokenFile.
  */
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import * as Type from 'typebox';
 import { Errors } from 'typebox/schema';
-import { parseAllDocuments, type Tags } from 'yaml';
+import { parseYaml, readSavedFile, type Shape } from '../base/saved-yaml.ts';
 import { ConfigurationError } from './errors.ts';
 
 const text = Type.Optional(Type.String());
@@ -110,19 +110,10 @@ function resolvePaths<T extends object>(entry: T, kubeconfig: string, fields: re
 
 /** One of kubectl's files, in YAML or JSON. As in kubectl, null counts as absent, and unknown fields mean nothing. */
 export function readSettings<T extends Type.TSchema>(path: string, what: string, schema: T): Type.Static<T> {
-  try {
-    const bytes = readFileSync(path);
-    // PowerShell writes UTF-16.
-    const source = new TextDecoder(bytes[0] === 0xff ? 'utf-16le' : 'utf-8').decode(bytes);
-    const customTags = (tags: Tags) => tags.filter((tag) => typeof tag === 'string' || !tag.tag.endsWith(':timestamp'));
-    const [document] = parseAllDocuments(source, { version: '1.1', uniqueKeys: false, customTags });
-    // The further lines quote the file, which may have a token there.
-    if (document?.errors[0]) throw new Error(document.errors[0].message.replace(/:?\n.*/s, ''));
-    const value: unknown = document?.toJS({ reviver: (_, each) => each ?? undefined }) ?? {};
-    const [, [fault]] = Errors(schema, value);
-    if (fault) throw new Error(`${fault.instancePath.slice(1).replaceAll('/', '.') || 'its content'} ${fault.message}`);
-    return value as Type.Static<T>;
-  } catch (error) {
-    throw new ConfigurationError(`the ${what} ${path} cannot be read: ${(error as Error).message}`, error);
-  }
+  const refuse = (problem: string) => new ConfigurationError(`the ${what} ${path} ${problem}`);
+  const [document] = parseYaml(readSavedFile(path, refuse), refuse, schema as Shape);
+  const value = document ?? {};
+  const [, [fault]] = Errors(schema, value);
+  if (fault === undefined) return value as Type.Static<T>;
+  throw refuse(`cannot be read: ${fault.instancePath.slice(1).replaceAll('/', '.') || 'its content'} ${fault.message}`);
 }

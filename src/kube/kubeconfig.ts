@@ -2,6 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import tls from 'node:tls';
 import { readMachineAuthorities } from '../base/client-tls.ts';
+import { decodeText } from '../base/saved-text.ts';
 import { createProxyAgent, findProxy } from './api-proxy.ts';
 import type { RequestSettings } from './api-transport.ts';
 import { askAuthProvider } from './auth-provider.ts';
@@ -139,9 +140,9 @@ function formatHeader(what: string, value: string): string {
   return Buffer.from(value).toString('latin1');
 }
 
-function readField({ source }: Choice, field: string, path: string): Buffer {
+function readField({ source }: Choice, field: string, path: string): string {
   try {
-    return readFileSync(path);
+    return decodeText(readFileSync(path));
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     throw new ConfigurationError(`${source}: the ${field} ${path} cannot be read (${code})`, error);
@@ -152,8 +153,9 @@ function readPem(choice: Choice, field: 'certificate-authority' | 'client-certif
   const fields = { ...choice.cluster, ...choice.user };
   const path = fields[field];
   const data = fields[`${field}-data`];
-  const pem = path ? readField(choice, field, path) : data ? Buffer.from(data, 'base64') : undefined;
-  if (pem === undefined || pem.includes('-----BEGIN ')) return pem;
+  const pem = path ? readField(choice, field, path) : data ? decodeText(Buffer.from(data, 'base64')) : undefined;
+  if (pem === undefined) return undefined;
+  if (pem.includes('-----BEGIN ')) return Buffer.from(pem);
   throw new ConfigurationError(
     `${choice.source}: ${path ? `the ${field} ${path} is not PEM` : `${field}-data is not PEM in base64`}`,
   );
@@ -200,7 +202,7 @@ function readToken(choice: Choice): string | undefined {
   const { token, tokenFile, 'token-file': other } = choice.user;
   const path = tokenFile || (token ? undefined : other);
   if (!path || (token && !existsSync(path))) return token;
-  const found = readField(choice, 'tokenFile', path).toString().trim() || token;
+  const found = readField(choice, 'tokenFile', path).trim() || token;
   if (!found) throw new ConfigurationError(`${choice.source}: the tokenFile ${path} is empty`);
   return found;
 }

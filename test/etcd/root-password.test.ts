@@ -1,5 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { compare } from 'bcryptjs';
+import { parsePassword } from '../../src/base/bare-text.ts';
 import { hashRootPassword } from '../../src/etcd/root-password.ts';
 
 test('members of one cluster get the same hash, and those of another get their own', async () => {
@@ -11,4 +12,8 @@ test('members of one cluster get the same hash, and those of another get their o
 
 test.each([undefined, '', '\n'])('root never gets the password %j', async (value) => {
   expect(await hashRootPassword(value, 'one')).toBeUndefined();
+});
+
+test('a password in UTF-16 is not decoded, because members have stored the hash of another reading', () => {
+  expect(parsePassword(Buffer.from('\ufeffa', 'utf16le'))).toBe('\ufffd\ufffda\0');
 });

@@ -2,8 +2,10 @@
  * Command lines, variables and files that users have written for etcd start a member here. Only paths and ports are
  * replaced.
  */
+import { once } from 'node:events';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { connect } from 'node:tls';
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
 import { newAuthority } from '../../hack/kubernetes/certificates.ts';
 import type { ClientTls } from '../../src/etcd/security.ts';
@@ -171,5 +173,36 @@ log-outputs: [${log}]
     );
     await serves(['--config-file', path], { ETCD_NAME: 'ignored' });
     expect(await readFile(log, 'utf8')).toContain('"message":"member started","name":"default"');
+  });
+
+  test('a configuration file in which a merge demands certificates of peers, with keys in UTF-16', async () => {
+    const authority = newAuthority('etcd-ca');
+    const pair = serving(authority);
+    const save = async (name: string, text: string) => {
+      await writeFile(join(folder, name), `\ufeff${text}`, 'utf16le');
+      return join(folder, name);
+    };
+    await writeFile(join(folder, 'ca.crt'), bundle([authority]));
+    const file = `shared: &tls
+  client-cert-auth: yes
+  trusted-ca-file: ${join(folder, 'ca.crt')}
+data-dir: ${join(folder, 'data')}
+listen-client-urls: &clients http://127.0.0.1:${client}
+advertise-client-urls: *clients
+listen-peer-urls: &peers https://127.0.0.1:${peer}
+initial-advertise-peer-urls: *peers
+peer-transport-security:
+  <<: *tls
+  cert-file: ${await save('peer.crt', pair.certificate)}
+  key-file: ${await save('peer.key', pair.key)}
+`;
+    await serves(['--config-file', await save('etcd.conf.yml', file)]);
+    // With TLS 1.2, a client learns in the handshake that it is refused.
+    const greet = (own: { cert?: string; key?: string }) => {
+      const socket = connect({ host: '127.0.0.1', port: peer, ca: bundle([authority]), maxVersion: 'TLSv1.2', ...own });
+      return once(socket, 'secureConnect').finally(() => socket.destroy());
+    };
+    await greet({ cert: pair.certificate, key: pair.key });
+    await expect(greet({})).rejects.toThrow(/alert/);
   });
 });

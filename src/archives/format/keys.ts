@@ -7,6 +7,7 @@ import { readdir, readFile, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { cureWords } from '../../base/cure-words.ts';
 import { type Entries, findFreeId, newKeyIn } from '../../base/key-commands.ts';
+import { decodeText } from '../../base/saved-text.ts';
 import { ArchiveError, type ArchiveKey, type Keys } from './types.ts';
 
 export const keyBytes = 32;
@@ -110,12 +111,6 @@ function keyIn(value: Uint8Array, id: string, place: string, advice: string): Ui
     'ARCHIVE_KEY_INVALID',
     `the key "${id}" in ${place} is not a key: it has ${value.length} bytes instead of 32, as they are or in Base64 or hex. ${advice}`,
   );
-}
-
-/** Editors and shells of Windows begin a text with a byte order mark, and some write UTF-16. */
-function decodeText(value: Uint8Array): string {
-  const encoding = value[0] === 0xff ? 'utf-16le' : value[0] === 0xfe ? 'utf-16be' : 'utf-8';
-  return new TextDecoder(encoding).decode(value);
 }
 
 function adviseMakingKey({ secretName }: Keys, ids: Entries, id = new Date().toISOString().slice(0, 7)): string {

@@ -1,7 +1,6 @@
 /** Reads the keys of an EncryptionConfiguration. No message quotes the file: it holds secrets. */
-import { readFile } from 'node:fs/promises';
-import { parseAllDocuments } from 'yaml';
-import { findPasteFault } from '../../base/paste-faults.ts';
+import { decodeText } from '../../base/saved-text.ts';
+import { AS_WRITTEN, parseYaml, readSavedFile } from '../../base/saved-yaml.ts';
 import { ArchiveError } from '../format/types.ts';
 import type { Decryption, EncryptionKey, LocalProvider } from './decryption.ts';
 import { fieldAt, isJsonObject, type Json } from './object-json.ts';
@@ -32,13 +31,10 @@ interface Rule extends SecretsRule {
   readonly resources: readonly Json[];
 }
 
-const readBytes = (file: string): Promise<Buffer> =>
-  readFile(file).catch(({ code }: NodeJS.ErrnoException) => {
-    throw invalid(file, code === 'ENOENT' ? 'does not exist' : `cannot be read (${code})`);
-  });
+const readBytes = (file: string): Buffer => readSavedFile(file, (problem) => invalid(file, problem));
 
 export const readEncryptionConfig = async (file: string): Promise<Decryption> =>
-  parseEncryptionConfig(await readBytes(file), file);
+  parseEncryptionConfig(readBytes(file), file);
 
 /** Takes YAML or JSON, several documents, and the Secret in which a hosted control plane keeps the file. */
 export const parseEncryptionConfig = (bytes: Buffer, file: string): Decryption => joinKeys(parseRules(bytes, file));
@@ -47,7 +43,7 @@ const joinKeys = (rules: readonly Rule[]): Decryption => ({ keys: rules.flatMap(
 
 /** For Secrets, kube-apiserver uses only the rules that name them, or else the first whose wildcard covers them. */
 export async function readEncryptionRules(file: string): Promise<{ all: Providers; secrets: SecretsRule }> {
-  const rules = parseRules(await readBytes(file), file);
+  const rules = parseRules(readBytes(file), file);
   const covering = (...names: string[]) =>
     rules.filter(({ resources }) => names.some((name) => resources.includes(name)));
   const named = covering('secrets', 'secrets.');
@@ -68,12 +64,11 @@ function parseRules(bytes: Buffer, file: string): Rule[] {
     .flatMap((document) => listAt(file, document, 'resources', ''))
     .map(([rule, path]) => {
       const providers = listAt(file, rule, 'providers', `${path}.`);
-      const isIdentity = (entry: Json) => !isNull(fieldAt(entry, 'identity') ?? null);
       return {
         resources: [fieldAt(rule, 'resources') ?? []].flat(),
         keys: providers.flatMap(([entry, path]) => readProvider(entry, path, file)),
         kms: providers.map(([entry]) => fieldAt(entry, 'kms', 'name') ?? null),
-        readsPlain: providers.some(([entry]) => isIdentity(entry)),
+        readsPlain: providers.some(([entry]) => fieldAt(entry, 'identity') !== undefined),
       };
     });
 }
@@ -87,8 +82,7 @@ function listAt(file: string, value: Json, name: string, path: string) {
 
 function readProvider(entry: Json, path: string, file: string): EncryptionKey[] {
   if (!isJsonObject(entry)) throw invalid(file, `has no provider at ${path}`);
-  // Programs that write the file leave unused providers as null.
-  const names = Object.keys(entry).filter((name) => !withoutKeys.includes(name) && !isNull(entry[name]));
+  const names = Object.keys(entry).filter((name) => !withoutKeys.includes(name));
   return names.flatMap((name) => {
     if (!Object.hasOwn(secretBytes, name))
       throw invalid(
@@ -100,31 +94,13 @@ function readProvider(entry: Json, path: string, file: string): EncryptionKey[] 
   });
 }
 
-const isNull = (value: Json | undefined) => ['', '~', 'null', null].some((empty) => empty === value);
-
 /** `EncryptionConfig` is its name before Kubernetes 1.13. */
 const isConfiguration = (document: Json) =>
   ['EncryptionConfiguration', 'EncryptionConfig'].some((kind) => kind === fieldAt(document, 'kind'));
 
-function parseDocuments(bytes: Buffer, file: string): Json[] {
-  // PowerShell's `>` writes UTF-16.
-  const text = bytes.toString(bytes[0] === 0xff && bytes[1] === 0xfe ? 'utf16le' : 'utf8');
-  const pasted = findPasteFault(text);
-  if (pasted !== undefined) throw new ArchiveError('ARCHIVE_ENCRYPTION_CONFIG_INVALID', `${file}: ${pasted}`);
-  // Every scalar stays text: a key may be called 1, or 0123.
-  return parseAllDocuments(text, { schema: 'failsafe', uniqueKeys: false, merge: true, logLevel: 'silent' }).map(
-    (document) => {
-      const line = document.errors[0]?.linePos?.[0].line;
-      if (document.errors.length > 0)
-        throw invalid(file, `is neither YAML nor JSON${line ? `: see line ${line}` : ''}`);
-      try {
-        return document.toJS();
-      } catch {
-        throw invalid(file, 'has an alias that cannot be resolved');
-      }
-    },
-  );
-}
+/** A key may be called 1, or 0123. */
+const parseDocuments = (bytes: Buffer, file: string) =>
+  [...parseYaml(bytes, (problem) => invalid(file, problem), AS_WRITTEN)] as Json[];
 
 function readSecret(secret: Json, file: string): Json[] {
   const entries = (name: string, encoding: BufferEncoding) =>
@@ -132,7 +108,7 @@ function readSecret(secret: Json, file: string): Json[] {
       typeof entry === 'string' ? [Buffer.from(entry, encoding)] : [],
     );
   return [...entries('data', 'base64'), ...entries('stringData', 'utf8')]
-    .filter((bytes) => bytes.includes('EncryptionConfig'))
+    .filter((bytes) => decodeText(bytes).includes('EncryptionConfig'))
     .flatMap((bytes) => parseDocuments(bytes, `the Secret in ${file}`));
 }
 

@@ -1,5 +1,6 @@
 /** Access tokens of a cloud's identity: where they come from, and how long one is used. */
 import { readFile } from 'node:fs/promises';
+import { decodeText } from '../../base/saved-text.ts';
 import {
   Exchange,
   type ExchangeOptions,
@@ -132,7 +133,7 @@ export function refusalError({ status, body }: HttpAnswer, why: string): StoreEr
 /** A file with credentials; `what` names it for people, with where it should come from. */
 export async function readCredentials(path: string, what: string): Promise<string> {
   try {
-    return (await readFile(path, 'utf8')).trim();
+    return decodeText(await readFile(path)).trim();
   } catch (cause) {
     throw deniedError(`${what} cannot be read: ${(cause as Error).message}`, cause);
   }

@@ -6,7 +6,7 @@ import { X509Certificate } from 'node:crypto';
 import { getCACertificates, type SecureContext } from 'node:tls';
 import type { S3Spec } from '../../api/store.ts';
 import { createClientContext } from '../../base/client-tls.ts';
-import { textOf } from './parse-answers.ts';
+import { decodeText } from '../../base/saved-text.ts';
 import { StoreError } from './store.ts';
 
 const block = /-----BEGIN CERTIFICATE-----[\s\S]*?-----END CERTIFICATE-----/g;
@@ -38,7 +38,7 @@ export function readAuthorities(bytes: Uint8Array | undefined, source: Authoriti
   // These bytes begin a certificate in DER, and never a text.
   if (bytes[0] === 0x30 && (bytes[1] ?? 0) >= 0x80)
     throw wrong('holds a certificate in DER: PEM is needed, as openssl x509 -inform der makes it');
-  const text = textOf(bytes).trim();
+  const text = decodeText(bytes).trim();
   if (text === '') throw wrong('is empty: put in the certificate of the CA, in PEM');
   const found = text.match(block) ?? [];
   if (found.length === 0) {

@@ -1,3 +1,5 @@
+import { decodeText } from '../../base/saved-text.ts';
+
 /** Parses a server's time. Undefined if there is none, or it cannot be read. */
 export function timeOf(text: string | undefined): Date | undefined {
   const time = new Date(text ?? Number.NaN);
@@ -12,18 +14,10 @@ export function isPage(start: string): boolean {
   return /^\s*<(!doctype html|html)/i.test(start);
 }
 
-/** Decodes text. Windows saves the output of commands as UTF-16. */
-export function textOf(bytes: Uint8Array): string {
-  const [first, second] = bytes;
-  const encoding =
-    first === 0xff && second === 0xfe ? 'utf-16le' : first === 0xfe && second === 0xff ? 'utf-16be' : 'utf-8';
-  return new TextDecoder(encoding).decode(bytes);
-}
-
 /** Parses a server's answer. An empty object if it is not a JSON object. */
 export function jsonOf(body: Buffer): Readonly<Record<string, unknown>> {
   try {
-    const value = JSON.parse(body.toString('utf8')) as unknown;
+    const value = JSON.parse(decodeText(body)) as unknown;
     return typeof value === 'object' && value !== null ? (value as Record<string, unknown>) : {};
   } catch {
     return {};

@@ -1,10 +1,10 @@
 /** A configuration file of etcd (`etcd.conf.yml.sample`). Its keys are flags; some of them are in sections. */
 
-import { readFileSync } from 'node:fs';
-import { isMap, isScalar, isSeq, parseDocument, type YAMLMap } from 'yaml';
 import { nearest } from '../../base/did-you-mean.ts';
+import { isObject } from '../../base/is-object.ts';
+import { AS_WRITTEN, parseYaml, readSavedFile, resolvePlain } from '../../base/saved-yaml.ts';
 import { currentName, foreignFlags } from './etcd-flags.ts';
-import type { Values } from './flag-sources.ts';
+import { isSwitch, type Values } from './flag-sources.ts';
 import { flags, isFlag } from './flag-table.ts';
 import { bare } from './flag-values.ts';
 import { wrongFlag as wrong } from './node-error.ts';
@@ -35,62 +35,63 @@ export interface ConfigFile {
   readonly remarks: readonly string[];
 }
 
-/** Throws NODE_FLAG_INVALID. */
-export function readConfigFile(path: string): ConfigFile {
-  let text: string;
-  try {
-    text = readFileSync(path, 'utf8');
-  } catch (error) {
-    throw wrong('config-file', `cannot read it: ${(error as Error).message}`);
-  }
-  return parseConfigFile(text, path);
-}
+const refuser = (path: string) => (problem: string) => wrong('config-file', `${path} ${problem}`);
 
-export function parseConfigFile(text: string, path: string): ConfigFile {
-  const document = parseDocument(text);
-  const [fault] = document.errors;
-  if (fault) throw wrong('config-file', `${path} is not YAML: ${fault.message.split('\n')[0]}`);
+/** Throws NODE_FLAG_INVALID. */
+export const readConfigFile = (path: string): ConfigFile => parseConfigFile(readSavedFile(path, refuser(path)), path);
+
+export function parseConfigFile(bytes: Uint8Array, path: string): ConfigFile {
+  const refuse = refuser(path);
+  const [document = null, ...others] = parseYaml(bytes, refuse, AS_WRITTEN);
+  // etcd ignores them without a word, also if they turn on TLS.
+  if (others.some((other) => other !== null)) throw refuse('has several documents: delete the --- between them');
+  if (document === null) return { values: new Map(), remarks: [`${path} is empty, so all defaults apply`] };
+  if (!isObject(document)) throw refuse('must have the form "key: value"');
   const values = new Map<string, string>();
   const strangers: string[] = [];
   const take = (name: string, key: string, value: unknown): void => {
     const current = currentName(name);
     const written = textOf(value);
-    // A key without a value counts as not set.
-    if (written === undefined || written === '') return;
-    if (isFlag(current) || foreignFlags.has(current)) values.set(current, inUnits(current, written));
+    if (written === '') return;
+    if (isFlag(current) || foreignFlags.has(current)) values.set(current, asFlag(current, written));
     else strangers.push(hinted(key, current));
   };
-  if (document.contents === null) return { values, remarks: [] };
-  if (!isMap(document.contents)) throw wrong('config-file', `${path} must have the form "key: value"`);
-  for (const [key, value] of pairsOf(document.contents)) {
+  for (const [key, value] of pairsOf(document)) {
     const section = Object.hasOwn(sections, key) ? sections[key]! : undefined;
     if (section === undefined) take(key, key, value);
-    else if (isMap(value)) {
+    else if (!isObject(value)) throw refuse(`is wrong: ${key} must have keys of its own`);
+    else
       for (const [inner, its] of pairsOf(value))
-        take(section.names[inner] ?? section.prefix + inner, `${key}.${inner}`, its);
-    } else if (textOf(value) !== undefined) throw wrong('config-file', `${path}: ${key} must have keys of its own`);
+        take(
+          Object.hasOwn(section.names, inner) ? section.names[inner]! : section.prefix + inner,
+          `${key}.${inner}`,
+          its,
+        );
   }
   const remarks = strangers.length === 0 ? [] : [`${path} has keys that are none of etcd's: ${strangers.join(', ')}`];
   return { values, remarks };
 }
 
-const pairsOf = (map: YAMLMap): [string, unknown][] =>
-  map.items.map(({ key, value }) => [isScalar(key) ? String(key.value) : String(key), value]);
+/** etcd ignores the case of keys. */
+const pairsOf = (fields: object) => Object.entries(fields).map(([key, value]) => [key.toLowerCase(), value] as const);
 
-/** As it was written, because a name may look like a number. Undefined if there is no value. */
-function textOf(value: unknown): string | undefined {
-  if (isSeq(value)) return value.items.map((item) => textOf(item) ?? '').join(',');
-  if (isMap(value))
-    return pairsOf(value)
-      .map(([key, its]) => `${key}=${textOf(its) ?? ''}`)
-      .join(',');
-  if (!isScalar(value) || value.value === null) return undefined;
-  return bare(value.source ?? String(value.value));
+function textOf(value: unknown): string {
+  if (Array.isArray(value)) return value.map(textOf).join(',');
+  if (!isObject(value)) return bare(String(value ?? ''));
+  return Object.entries(value)
+    .map(([key, its]) => `${key}=${textOf(its)}`)
+    .join(',');
 }
 
-/** In files, Go writes durations as a number of nanoseconds. */
-const inUnits = (name: string, text: string): string =>
-  isFlag(name) && flags[name].value === 'DURATION' && /^\d+$/.test(text) ? `${text}ns` : text;
+/** Only switches and numbers are YAML's. A name or token may look like one, and stays as written. */
+function asFlag(name: string, text: string): string {
+  const value = resolvePlain(text);
+  if (typeof value === 'boolean') return isSwitch(name) ? String(value) : text;
+  const kind = isFlag(name) && typeof value === 'number' ? flags[name].value : '';
+  // In files, Go writes durations as a number of nanoseconds.
+  if (kind === 'DURATION') return `${value}ns`;
+  return ['N', 'MS', 'BYTES', 'SECONDS', 'REVISION'].includes(kind) ? String(value) : text;
+}
 
 function hinted(key: string, name: string): string {
   const near = nearest(name, Object.keys(flags));

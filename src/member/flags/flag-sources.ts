@@ -55,7 +55,7 @@ export function readFirstFlags(
 }
 
 /** Whether the flag may be given without a value, as in Go. */
-const isSwitch = (name: string): boolean =>
+export const isSwitch = (name: string): boolean =>
   isFlag(name)
     ? flags[name].value === 'true|false'
     : foreignFlags.get(name)?.silent?.some((value) => switchOf(value) !== undefined && value.length > 1) === true;

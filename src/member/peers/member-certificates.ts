@@ -241,9 +241,11 @@ async function load(files: TlsFiles): Promise<Loaded> {
   const { use, certFile, keyFile, trustedCaFile } = files;
   const unusable = (flag: string, what: string, cause?: unknown): NodeError =>
     new NodeError('NODE_CERTIFICATE_UNUSABLE', `--${use === 'peer' ? 'peer-' : ''}${flag}: ${what}`, 1, cause);
+  // A member without TLS starts faster without it.
+  const { decodeText } = await import('../../base/saved-text.ts');
   const read = async (flag: string, path: string): Promise<string> => {
     try {
-      return await readFile(path, 'utf8');
+      return decodeText(await readFile(path));
     } catch (error) {
       // Node.js names the path only if it cannot be opened, and not if it is a folder.
       const { message, path: named } = error as NodeJS.ErrnoException;

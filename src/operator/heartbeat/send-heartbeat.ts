@@ -6,6 +6,7 @@ import { HEARTBEAT_LABEL } from '../../api/policy.ts';
 import type { Environment } from '../../archives/stores/store.ts';
 import { bareText } from '../../archives/stores/store-secret.ts';
 import { proxyFrom } from '../../base/proxy.ts';
+import { decodeText } from '../../base/saved-text.ts';
 import type { Secret } from '../../kube/kinds.ts';
 
 export type HeartbeatResult = Pick<Observation, 'status' | 'reason' | 'message'>;
@@ -27,7 +28,7 @@ export async function sendHeartbeat({ metadata, data = {} }: Secret, options: Se
       `lacks a label: kubectl label secret ${name} --namespace ${namespace} --overwrite ${HEARTBEAT_LABEL}=true`,
     );
   if (data['url'] === undefined) return refuse('has no key url: store the URL under that key');
-  const text = bareText(Buffer.from(data['url'], 'base64').toString()) ?? '';
+  const text = bareText(decodeText(Buffer.from(data['url'], 'base64'))) ?? '';
   const url = /^https?:\/\/\S+$/i.test(text) ? URL.parse(text) : null;
   if (url === null)
     return refuse('has no URL under its key url: store one line of UTF-8 that begins with https:// or http://');

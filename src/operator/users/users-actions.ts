@@ -3,8 +3,8 @@
 import { randomBytes } from 'node:crypto';
 import { firstArchiveOf, type RaftCluster } from '../../api/cluster.ts';
 import { findCondition } from '../../api/conditions.ts';
+import { parsePassword } from '../../base/bare-text.ts';
 import { EngineError } from '../../base/engine-error.ts';
-import { textOf } from '../../engines/connection-credentials.ts';
 import type { CallOptions, Endpoint, EngineUsers, NewUser } from '../../engines/engine.ts';
 import { isAlreadyExists } from '../../kube/errors.ts';
 import { type Secret, secrets } from '../../kube/kinds.ts';
@@ -276,7 +276,7 @@ async function keepPassword(
 }
 
 export const passwordIn = (secret: Secret | undefined, key = 'password'): string | undefined =>
-  textOf(Buffer.from(secret?.data?.[key] ?? '', 'base64')) || undefined;
+  parsePassword(Buffer.from(secret?.data?.[key] ?? '', 'base64')) || undefined;
 export const isAnnotated = (secret: Secret | undefined): boolean =>
   secret?.metadata.annotations?.[SET_PASSWORD] === 'true';
 export const newPassword = (): string => randomBytes(24).toString('base64url');

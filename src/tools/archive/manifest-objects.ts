@@ -1,41 +1,35 @@
 /** Reads the objects of Kubernetes in a file that a person has saved. */
-import { parseAllDocuments } from 'yaml';
+import { storeSpec } from '../../api/store.ts';
 import { StoreError } from '../../archives/stores/store.ts';
 import { isObject } from '../../base/is-object.ts';
-import { findPasteFault } from '../../base/paste-faults.ts';
+import { AS_WRITTEN, parseYaml, type Shape } from '../../base/saved-yaml.ts';
 
 export type Json = Readonly<Record<string, unknown>>;
 
+const properties = {
+  metadata: AS_WRITTEN,
+  data: AS_WRITTEN,
+  stringData: AS_WRITTEN,
+  binaryData: AS_WRITTEN,
+  spec: storeSpec as Shape,
+};
+
+export const invalidManifest = (manifest: string) => (problem: string) =>
+  new StoreError('STORE_SPEC_INVALID', `${manifest} ${problem}`);
+
 /** The objects of the file, including those in a List, which is how kubectl prints several. */
-export function objectsIn(manifest: string, text: string): Json[] {
-  const pasted = findPasteFault(text);
-  if (pasted !== undefined) throw new StoreError('STORE_SPEC_INVALID', `${manifest}: ${pasted}`);
-  const documents = parseAllDocuments(text, { logLevel: 'error' });
-  if (!Array.isArray(documents)) throw new StoreError('STORE_SPEC_INVALID', `${manifest} holds no object`);
-  for (const { errors } of documents) {
-    const [problem] = errors;
-    // The first line says what and where, and those after it show the place.
-    if (problem !== undefined)
-      throw new StoreError('STORE_SPEC_INVALID', `${manifest}: ${problem.message.split(/:?\n/)[0]}`);
-  }
-  const plain = (document: (typeof documents)[number]): unknown => {
-    try {
-      return document.toJS();
-    } catch (error) {
-      throw new StoreError('STORE_SPEC_INVALID', `${manifest}: ${(error as Error).message}`);
-    }
-  };
-  return documents
-    .map(plain)
+export function objectsIn(manifest: string, bytes: Uint8Array): Json[] {
+  const shape = { properties: { ...properties, items: { items: { properties } } } };
+  return [...parseYaml(bytes, invalidManifest(manifest), shape)]
     .flatMap((value) => (fields(value)['kind'] === 'List' ? [fields(value)['items'] ?? []].flat() : [value]))
     .map(fields)
     .filter((object) => Object.keys(object).length > 0);
 }
 
-/** The value of a key in a Secret or ConfigMap. Values that Kubernetes would refuse are refused here too. */
+/** The value of a key in a Secret or ConfigMap. A number stays as written. */
 export function valueIn(manifest: string, object: Json, key: string): Buffer | undefined {
   const [plain, encoded] = object['kind'] === 'Secret' ? ['stringData', 'data'] : ['data', 'binaryData'];
-  const field = [plain, encoded].find((part) => (fields(object[part])[key] ?? undefined) !== undefined);
+  const field = [plain, encoded].find((part) => fields(object[part])[key] !== undefined);
   if (field === undefined) return undefined;
   const value = fields(object[field])[key];
   const refuse = (why: string) =>

@@ -3,6 +3,7 @@ import { execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { decodeText } from '../../base/saved-text.ts';
 import { readNamed, refuse, type Variables } from './product-variables.ts';
 
 /** `place`: where a user puts another one, for messages. */
@@ -12,7 +13,7 @@ export async function findToken(
 ): Promise<{ readonly token: string | undefined; readonly place: string }> {
   const key = variables.product === 'Consul' ? 'HTTP_TOKEN' : 'TOKEN';
   const file = variables.product === 'Consul' ? variables.find('HTTP_TOKEN_FILE') : undefined;
-  const inFile = file && (await readNamed(file)).toString().trim();
+  const inFile = file && (await readNamed(file)).trim();
   if (inFile) return { token: inFile, place: `the file that ${file.name} names` };
   const token =
     variables.find(key)?.value ?? (variables.product === 'Vault' ? await findLogin(variables, signal) : undefined);
@@ -26,7 +27,8 @@ export async function findToken(
 async function findLogin(variables: Variables, signal: AbortSignal | undefined): Promise<string | undefined> {
   const { isOpenBao, env } = variables;
   const inHome = (name: string) => env['HOME'] && join(env['HOME'], name);
-  const read = async (path: string | undefined) => (path ? readFile(path, 'utf8').catch(() => undefined) : undefined);
+  const read = async (path: string | undefined) =>
+    path ? readFile(path).then(decodeText, () => undefined) : undefined;
   const configuration = variables.find('CONFIG_PATH')?.value ?? inHome(isOpenBao ? '.bao' : '.vault');
   const helper = findHelper((await read(configuration)) ?? '');
   if (helper === undefined)

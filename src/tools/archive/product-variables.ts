@@ -6,6 +6,7 @@ import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Product } from '../../api/external.ts';
 import { EngineError } from '../../base/engine-error.ts';
+import { decodeText } from '../../base/saved-text.ts';
 import type { Given } from '../../engines/connection-credentials.ts';
 import type { Terminal } from './terminal.ts';
 
@@ -85,8 +86,8 @@ export class Variables {
 }
 
 /** The file that a variable names. */
-export function readNamed({ name, value }: Variable): Promise<Buffer> {
-  return readFile(value).catch((error: unknown) => Promise.reject(unreadable({ name, value }, error)));
+export function readNamed({ name, value }: Variable): Promise<string> {
+  return readFile(value).then(decodeText, (error: unknown) => Promise.reject(unreadable({ name, value }, error)));
 }
 
 const unreadable = ({ name, value }: Variable, error: unknown) =>
@@ -96,22 +97,20 @@ const unreadable = ({ name, value }: Variable, error: unknown) =>
 
 async function readPem(variable: Variable): Promise<Buffer> {
   const { name, value } = variable;
-  const pem = name.endsWith('_BYTES')
-    ? Buffer.from(value)
-    : await (name.endsWith('_CAPATH') ? readFolder : readNamed)(variable);
-  if (pem.includes('-----BEGIN ')) return pem;
+  const pem = name.endsWith('_BYTES') ? value : await (name.endsWith('_CAPATH') ? readFolder : readNamed)(variable);
+  if (pem.includes('-----BEGIN ')) return Buffer.from(pem);
   throw refuse(`${name} gives no certificate or key in PEM form, which begins with -----BEGIN: correct or unset it`);
 }
 
 /** All files in a folder and below it. */
-async function readFolder(variable: Variable): Promise<Buffer> {
+async function readFolder(variable: Variable): Promise<string> {
   const { value: folder } = variable;
   try {
     const names = (await stat(folder)).isFile() ? [''] : await readdir(folder, { recursive: true });
     const texts: string[] = [];
     for (const path of names.map((name) => join(folder, name)))
-      if ((await stat(path)).isFile()) texts.push(await readFile(path, 'utf8'));
-    return Buffer.from(texts.join('\n'));
+      if ((await stat(path)).isFile()) texts.push(decodeText(await readFile(path)));
+    return texts.join('\n');
   } catch (error) {
     throw unreadable(variable, error);
   }

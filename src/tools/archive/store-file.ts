@@ -1,15 +1,15 @@
-import { readFile } from 'node:fs/promises';
 import { faultIn } from '../../api/check-schema.ts';
 import { fillDefaults } from '../../api/schema.ts';
 import { placeOf, places, type RaftSnapshotStoreSpec, storeSpec } from '../../api/store.ts';
 import type { Compression, Keys } from '../../archives/format/types.ts';
 import { findAuthoritiesSource } from '../../archives/stores/authorities.ts';
 import { openStore } from '../../archives/stores/open-store.ts';
-import { textOf } from '../../archives/stores/parse-answers.ts';
 import { type Environment, type Store, StoreError, type StoreSpec } from '../../archives/stores/store.ts';
 import { secretOf } from '../../archives/stores/store-secret.ts';
 import { parseStoreSpec } from '../../archives/stores/store-spec.ts';
-import { fields, type Json, objectsIn, valueIn } from './manifest-objects.ts';
+import { decodeText } from '../../base/saved-text.ts';
+import { readSavedFile } from '../../base/saved-yaml.ts';
+import { fields, invalidManifest, type Json, objectsIn, valueIn } from './manifest-objects.ts';
 import { isSavedStores, STORES_KEY } from './saved-stores.ts';
 import type { StoreFile } from './source-flags.ts';
 import type { FindLogin } from './terminal.ts';
@@ -27,8 +27,7 @@ export interface StorePlace {
 
 /**
  * Opens the store of a manifest: by default the first RaftSnapshotStore in the file. The credentials come from the
- * environment or, if there are none, from the Secret that the store names, if the file has it. System errors pass
- * unchanged.
+ * environment or, if there are none, from the Secret that the store names, if the file has it.
  */
 export async function openStorePlace(
   place: StoreFile,
@@ -37,7 +36,7 @@ export async function openStorePlace(
   findLogin?: FindLogin,
 ): Promise<StorePlace> {
   const { manifest, mount } = place;
-  const objects = withSavedStores(manifest, objectsIn(manifest, textOf(await read(manifest))));
+  const objects = withSavedStores(manifest, objectsIn(manifest, readSavedFile(manifest, invalidManifest(manifest))));
   const found = chooseStore(place, objects, note);
   const spec = specIn(manifest, found);
   const environment = environmentOf(manifest, objects, found, env, note);
@@ -60,14 +59,14 @@ const withSavedStores = (manifest: string, objects: readonly Json[]): Json[] => 
   ...objects
     .filter(isSavedStores)
     .flatMap((secret) =>
-      objectsIn(`${STORES_KEY} in ${manifest}`, String(valueIn(manifest, secret, STORES_KEY) ?? '')),
+      objectsIn(`${STORES_KEY} in ${manifest}`, valueIn(manifest, secret, STORES_KEY) ?? Buffer.alloc(0)),
     ),
 ];
 
 function chooseStore({ manifest, storeName }: StoreFile, objects: readonly Json[], note: (text: string) => void): Json {
   const stores = objects.filter((object) => object['kind'] === kind);
   const names = stores.map((store) => String(fields(store['metadata'])['name']));
-  const refuse = (problem: string) => new StoreError('STORE_SPEC_INVALID', `${manifest} ${problem}`);
+  const refuse = invalidManifest(manifest);
   if (stores.length === 0) throw refuse(describeStoreless(objects));
   const found = stores[storeName === undefined ? 0 : names.indexOf(storeName)];
   if (found === undefined) throw refuse(`has no store "${storeName}". For --store-name, it has: ${names.join(', ')}`);
@@ -76,23 +75,15 @@ function chooseStore({ manifest, storeName }: StoreFile, objects: readonly Json[
   return found;
 }
 
+const formatKinds = (objects: readonly Json[]): string =>
+  objects.map((object) => object['kind'] ?? 'something without a kind').join(', ') || 'other text';
+
 function describeStoreless(objects: readonly Json[]): string {
   if (objects.length === 0) return `holds no object: it takes a ${kind}, as kubectl get -o yaml prints it`;
-  const kinds = objects.map((object) => String(object['kind'] ?? 'something without a kind'));
-  const cure = kinds.every((kind) => kind === 'Secret')
+  const cure = objects.every((object) => object['kind'] === 'Secret')
     ? ". Add the store's manifest to it, after a line with ---"
     : '';
-  return `has no ${kind}, but ${kinds.join(', ')}${cure}`;
-}
-
-async function read(manifest: string): Promise<Uint8Array> {
-  try {
-    return await readFile(manifest);
-  } catch (error) {
-    // The only error of the system that does not name the file.
-    if ((error as NodeJS.ErrnoException).code !== 'EISDIR') throw error;
-    throw new StoreError('STORE_SPEC_INVALID', `${manifest} is a folder: name the file with the ${kind}`);
-  }
+  return `has no ${kind}, but ${formatKinds(objects)}${cure}`;
 }
 
 function specIn(manifest: string, store: Json): StoreSpec {
@@ -132,7 +123,7 @@ function environmentOf(
   }
   const read = (key: string): string | undefined => {
     const bytes = valueIn(manifest, secret, key);
-    if (bytes !== undefined) return bytes.toString();
+    if (bytes !== undefined) return decodeText(bytes);
     if (wanted.oneOf !== undefined) return undefined;
     throw new StoreError(
       'STORE_ACCESS_DENIED',
@@ -167,9 +158,12 @@ function keysIn(manifest: string, objects: readonly Json[], store: Json, name: s
   };
 }
 
-/** The entries of all Secrets in the text of a manifest. */
-export function parseSavedKeys(manifest: string, text: string): Keys {
-  const secrets = objectsIn(manifest, text).filter((object) => object['kind'] === 'Secret');
+/** The entries of all Secrets in a manifest. */
+export function parseSavedKeys(manifest: string, bytes: Uint8Array): Keys {
+  const objects = objectsIn(manifest, bytes);
+  const secrets = objects.filter((object) => object['kind'] === 'Secret');
+  if (secrets.length === 0)
+    throw invalidManifest(manifest)(`has no Secret, but ${formatKinds(objects)}: name the Secret with the keys`);
   return { place: manifest, held: async () => new Map(secrets.flatMap((secret) => listEntries(manifest, secret))) };
 }
 

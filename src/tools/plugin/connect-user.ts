@@ -2,7 +2,7 @@
 import { clusterKeyOf } from '../../api/client.ts';
 import type { RaftCluster } from '../../api/cluster.ts';
 import { raftClient } from '../../api/kinds.ts';
-import { textOf } from '../../engines/connection-credentials.ts';
+import { parsePassword } from '../../base/bare-text.ts';
 import { type Secret, secrets } from '../../kube/kinds.ts';
 import { isOwnedBy, keyOf } from '../../kube/objects.ts';
 import { kubectlCommand, pluginCommand } from '../../operator/health/cluster-state.ts';
@@ -18,7 +18,8 @@ export interface ConnectingUser {
   readonly login?: { readonly name: string; readonly password: string };
 }
 
-const textIn = (secret: Secret | undefined, key: string) => textOf(Buffer.from(secret?.data?.[key] ?? '', 'base64'));
+const textIn = (secret: Secret | undefined, key: string) =>
+  parsePassword(Buffer.from(secret?.data?.[key] ?? '', 'base64'));
 
 export async function findUser(session: Session, cluster: RaftCluster): Promise<ConnectingUser> {
   const { root, client } = session.flags;

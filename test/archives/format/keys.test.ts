@@ -26,6 +26,7 @@ test.each([
   ['Base64 with a byte order mark', `\ufeff${base64}\r\n`],
   ['UTF-16, as PowerShell writes it', Buffer.from(`\ufeff${base64}\r\n`, 'utf16le')],
   ['UTF-16 in the other byte order', Buffer.from(`\ufeff${hex}`, 'utf16le').swap16()],
+  ['UTF-16 with the mark twice', Buffer.from(`\ufeff\ufeff${hex}`, 'utf16le')],
   ['hex', hex],
   ['hex in capitals, with a line break', `${hex.toUpperCase()}\n`],
 ])('a key is 32 bytes: %s', async (_, value) => {
@@ -84,3 +85,14 @@ test('a folder as Kubernetes mounts a Secret, and a single file of any name', as
     'Secret "s" does not have (it has "first")',
   );
 });
+
+test.each(['fffe', 'feff', 'efbbbf', 'ff', 'fe'])(
+  'raw bytes that begin like a byte order mark, %s, stay',
+  async (mark) => {
+    const key = Buffer.concat([Buffer.from(mark, 'hex'), bytes], 32);
+    for (const ending of ['', '\n', '\r\n']) {
+      const saved = Buffer.concat([key, Buffer.from(ending)]);
+      expect(Buffer.from(await findEncryptionKey('k', holding({ k: saved })))).toEqual(key);
+    }
+  },
+);

@@ -88,7 +88,7 @@ test.each([
 test.each([
   ['kind: Pod', 'f has no EncryptionConfiguration'],
   [file.replace(/secret: [^}]*/, 'secret: AAAA'), 'f has 3 bytes at resources[0].providers[1].aescbc.keys[0].secret'],
-  [file.replace('}]}', '}'), /^f is neither YAML nor JSON: see line \d\. Use the file/],
+  [file.replace('}]}', '}'), /^f is not YAML: line \d .* bracket .*\. Use the file/],
 ])('a wrong EncryptionConfiguration is refused with the place: %#', (text, message) => {
   expect(() => parseEncryptionConfig(Buffer.from(text), 'f')).toThrow(message);
 });

@@ -95,3 +95,34 @@ describe('a store without credentials uses the identity of its pod', () => {
     });
   });
 });
+
+describe('the credentials file of AWS', () => {
+  const clean = '[default]\naws_access_key_id = AKIAFILE\naws_secret_access_key = hush\n';
+  const save = (contents: string | Buffer) => {
+    process.env['AWS_SHARED_CREDENTIALS_FILE'] = join(folder, 'credentials');
+    return writeFile(join(folder, 'credentials'), contents);
+  };
+
+  test.each<[string, string | Buffer]>([
+    ['with names in capitals', clean.replace(/aws_\w+/g, (name) => name.toUpperCase())],
+    ['with quotes', clean.replace('AKIAFILE', '"AKIAFILE"')],
+    ['with colons', clean.replaceAll(' =', ':')],
+    ['with bare carriage returns', clean.replaceAll('\n', '\r')],
+    ['in UTF-16', Buffer.from(`\ufeff${clean}`, 'utf16le')],
+  ])('works %s', async (_, contents) => {
+    await save(contents);
+    expect(JSON.stringify(await signedBy())).toContain('Credential=AKIAFILE/');
+  });
+
+  test.each([
+    [clean.replace('[default]', ''), 'which has no keys under a line [default]'],
+    [clean.replace('default', 'backups'), 'name another profile in AWS_PROFILE'],
+    [clean.replace('aws_secret_access_key', 'secret'), 'whose profile [default] lacks aws_secret_access_key'],
+  ])('is named if it gives no key: %j', async (contents, words) => {
+    await save(contents);
+    const message = await signedBy().catch((error: Error) => error.message);
+    expect(message).toContain(join(folder, 'credentials'));
+    expect(message).toContain(words);
+    expect(message).not.toContain('hush');
+  });
+});

@@ -16,7 +16,7 @@ interface Parsed {
 }
 
 function parsed(argv: readonly string[], environment: NodeJS.ProcessEnv = {}, file?: string): Parsed {
-  const values = file === undefined ? undefined : parseConfigFile(file, 'etcd.yml').values;
+  const values = file === undefined ? undefined : parseConfigFile(Buffer.from(file), 'etcd.yml').values;
   const result = parseFlags(argv, environment, values);
   if (result.help) throw new Error('help');
   return result;
@@ -244,6 +244,8 @@ describe('a configuration file', () => {
 
   test.each([
     ['a: [', /etcd.yml is not YAML/],
+    ['name: a\n---\nname: b', /has several documents/],
+    ['```\nname: a\n```', /line 1 is a code fence/],
     ['- a', /must have the form "key: value"/],
     ['client-transport-security: yes', /client-transport-security must have keys of its own/],
     ['wal-dir: /fast', /--wal-dir: cannot be "\/fast" here/],
@@ -253,9 +255,34 @@ describe('a configuration file', () => {
     expect(() => parsed([], {}, text)).toThrow(message);
   });
 
+  test('has aliases, switches and numbers as etcd reads them, and names as written', () => {
+    const file = `name: no
+initial-cluster-token: 1e3
+data-dir: 2027-01-09
+listen-client-urls: &urls http://10.0.0.1:2379
+advertise-client-urls: *urls
+Heartbeat-Interval: 0100
+election-timeout: 1
+election-timeout: 2_000
+grpc-keepalive-interval: 5e9
+enable-v2: no
+proxy: off
+lease-reads: yes
+---
+`;
+    expect(parsed([], {}, file).options).toEqual(
+      parsed([
+        ...['--name=no', '--initial-cluster-token=1e3', '--data-dir=2027-01-09', '--lease-reads'],
+        ...['--listen-client-urls=http://10.0.0.1:2379', '--advertise-client-urls=http://10.0.0.1:2379'],
+        ...['--heartbeat-interval=64', '--election-timeout=2000', '--grpc-keepalive-interval=5s'],
+      ]).options,
+    );
+  });
+
   test('that is empty changes nothing, and an unknown key is reported with the most similar known one', () => {
     expect(parsed([], {}, '# nothing').options.name).toBe('default');
-    const { remarks } = parseConfigFile('datadir: /d\nclient-transport-security: {cert: c}\n', 'f');
+    expect(parseConfigFile(Buffer.alloc(0), 'f').remarks).toEqual(['f is empty, so all defaults apply']);
+    const { remarks } = parseConfigFile(Buffer.from('datadir: /d\nclient-transport-security: {cert: c}\n'), 'f');
     expect(remarks).toEqual([
       expect.stringMatching(/^f has keys .*: datadir \(data-dir\?\), client-transport-security.cert/),
     ]);

@@ -30,6 +30,7 @@ export const parsers: Readonly<Record<string, readonly string[]>> = {
     'src/archives/stores/store-transfer.ts',
     'src/archives/stores/remote-store.ts',
   ],
+  'saved-yaml': ['src/base/saved-yaml.ts', 'src/base/paste-faults.ts', 'src/member/flags/config-file.ts'],
   tar: [
     'src/archives/format/tar.ts',
     'src/archives/format/sums.ts',

@@ -1,7 +1,8 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { beforeAll, expect, test } from '@jest/globals';
-import { openStorePlace } from '../../../src/tools/archive/store-file.ts';
+import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { openStorePlace, parseSavedKeys } from '../../../src/tools/archive/store-file.ts';
+import { closeStandIns, serveUploads } from '../../archives/stores/s3/s3-stand-in.ts';
 import { newFolder } from '../../setup/folder.ts';
 import { freePort } from '../../setup/ports.ts';
 
@@ -9,6 +10,8 @@ let folder: string;
 beforeAll(async () => {
   folder = newFolder();
 });
+
+afterAll(closeStandIns);
 
 test('a store that names no Secret uses none, not even one without a name', async () => {
   const manifest = join(folder, 'store.yaml');
@@ -60,6 +63,13 @@ test.each<[string, string | Buffer]>([
   ['in UTF-16', marked(typed)],
   ['in UTF-16, big-endian', marked(typed).swap16()],
   ['in UTF-16, with the line ends of Windows', marked(typed.replaceAll('\n', '\r\n'))],
+  ['with bare carriage returns', typed.replaceAll('\n', '\r')],
+  [
+    'with a field twice, of which kubectl applies the last',
+    `${typed.replace('snapshots', 'old')}    bucket: snapshots\n`,
+  ],
+  ['with yes, and a field without a value', `${typed}    forcePathStyle: yes\n    prefix:\n`],
+  ['with a merge', `base: &base {bucket: snapshots}\n${typed.replace('bucket: snapshots', '<<: *base')}`],
   ['as JSON', json],
   ['as JSON of several lines', JSON.stringify(JSON.parse(json), null, 2)],
   ['between others', `kind: Namespace\n---\n---\n${typed}---\nkind: Secret\n...\n`],
@@ -82,13 +92,13 @@ test.each<[string, string | Buffer, string]>([
   ['another case', typed.replace('RaftSnap', 'raftsnap'), 'has no RaftSnapshotStore, but raftsnapshotStore'],
   ['a list of nothing', '{"kind": "List"}', 'holds no object'],
   ['plain text', 'bucket snapshots', 'holds no object'],
-  ['a field twice', `${typed}    bucket: other\n`, 'Map keys must be unique at line 9'],
-  ['an alias of nothing', typed.replace('snapshots', '*bucket'), 'Unresolved alias'],
-  ['a template', typed.replace('snapshots', '{{ .Values.bucket }}'), 'spec.s3.bucket must be string'],
+  ['an alias of nothing', typed.replace('snapshots', '*bucket'), 'line 8 has an alias without an anchor'],
+  ['a template', typed.replace('snapshots', '{{ .Values.bucket }}'), 'line 8 has brackets where a name belongs'],
+  ['a list for a name', typed.replace('snapshots', '[a]'), 'spec.s3.bucket must be string'],
   ['a Secret by its name alone', `${typed}    credentialsSecret: s3\n`, 'spec.s3.credentialsSecret must be an object'],
   [
-    'a Secret with a number',
-    withSecret('stringData: {AWS_ACCESS_KEY_ID: 12}'),
+    'a Secret with a list',
+    withSecret('stringData: {AWS_ACCESS_KEY_ID: [12]}'),
     'AWS_ACCESS_KEY_ID is not text: put it into',
   ],
   [
@@ -110,12 +120,34 @@ test.each<[string, string | Buffer, string]>([
   await expect(refused).rejects.toThrow(words);
 });
 
+test.each([
+  ['alone', (objects: string[]) => objects.join('\n---\n')],
+  ['in a List', (objects: string[]) => `{kind: List, items: [${objects.join(', ')}]}`],
+])('names, dates and keys that look like numbers stay as written, in objects %s', async (_, save) => {
+  const { endpoint, seen } = await serveUploads();
+  const manifest = join(folder, 'numbers.yaml');
+  const s3 = `{bucket: 1e3, prefix: 2027-01-09, endpoint: "${endpoint}", forcePathStyle: on, credentialsSecret: {name: no}}`;
+  const objects = [
+    `{kind: RaftSnapshotStore, spec: {s3: ${s3}}}`,
+    '{kind: Secret, metadata: {name: no}, stringData: {AWS_ACCESS_KEY_ID: 0123, AWS_SECRET_ACCESS_KEY: 1.0}}',
+  ];
+  await writeFile(manifest, save(objects));
+  const { store } = await openStorePlace({ manifest, mount: undefined }, {});
+  await store.check().finally(() => store.close());
+  expect(store.location).toMatch('s3://1e3/2027-01-09');
+  expect(JSON.stringify(seen[0])).toContain('Credential=0123/');
+});
+
 test('a Secret that the file lacks is reported before credentials are looked for elsewhere', async () => {
   const manifest = join(folder, 'typed.yaml');
   await writeFile(manifest, `${typed}    credentialsSecret: {name: s3}\n`);
   const notes: string[] = [];
   (await openStorePlace({ manifest, mount: undefined }, {}, (text) => notes.push(text))).store.close();
   expect(notes).toEqual([expect.stringContaining(`${manifest} names Secret "s3", but does not include it`)]);
+});
+
+test('a manifest of keys without a Secret is refused with what it has', () => {
+  expect(() => parseSavedKeys('f', Buffer.from('kind: secret'))).toThrow('f has no Secret, but secret');
 });
 
 test('a folder in place of the file is refused with its name', async () => {

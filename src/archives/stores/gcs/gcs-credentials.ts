@@ -5,6 +5,7 @@
 
 import { createPrivateKey } from 'node:crypto';
 import { cureWords } from '../../../base/cure-words.ts';
+import { findPasteFault } from '../../../base/paste-faults.ts';
 import { askForToken, deniedError, readCredentials, type TokenSource, tokenIn } from '../access-token.ts';
 import { askLibrary } from '../library-token.ts';
 import { type Environment, StoreError } from '../store.ts';
@@ -42,9 +43,12 @@ export function googleTokens(env: Environment): TokenSource {
 
 function parse(text: string): Readonly<Record<string, unknown>> {
   try {
-    return (JSON.parse(text.replace(/^\uFEFF/, '')) as Record<string, unknown> | null) ?? {};
-  } catch {
-    throw deniedError(`the credentials are not JSON: ${advice}`);
+    return (JSON.parse(text) as Record<string, unknown> | null) ?? {};
+  } catch (error) {
+    // The rest of the parser's message may quote the key.
+    const line = /\((line \d+) column/.exec((error as Error).message)?.[1];
+    const fault = text === '' ? 'they are empty' : (findPasteFault(text) ?? (line && `see ${line}`));
+    throw deniedError(`the credentials are not JSON: ${advice}${fault ? ` (${fault})` : ''}`);
   }
 }
 

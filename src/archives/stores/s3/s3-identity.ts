@@ -11,6 +11,7 @@ import { cureWords } from '../../../base/cure-words.ts';
 import { isPassing } from '../http-exchange.ts';
 import { type Environment, StoreError } from '../store.ts';
 import { isLasting } from '../store-transfer.ts';
+import { describeLacking, loadCredentialsFile } from './s3-credentials-file.ts';
 
 type Provider = Extract<S3ClientConfig['credentials'], (...given: never) => unknown>;
 
@@ -24,8 +25,10 @@ interface Source {
   readonly ask?: () => ReturnType<Provider>;
 }
 
+const describeNone = (lacking: string) => `there are no credentials${lacking}${cureWords().giveS3Identity}`;
+
 /** Undefined if there is nothing left to ask. */
-function sourceIn(env: Environment): Source | undefined {
+function sourceIn(env: Environment, lacking: string): Source | undefined {
   const { AWS_ROLE_ARN: role, AWS_CONTAINER_CREDENTIALS_FULL_URI: url, AWS_EC2_METADATA_DISABLED: disabled } = env;
   if (role && env['AWS_WEB_IDENTITY_TOKEN_FILE'])
     return {
@@ -39,7 +42,7 @@ function sourceIn(env: Environment): Source | undefined {
       ask: fromHttp({ maxRetries: 0 }),
     };
   if (disabled && disabled !== 'false') return undefined;
-  const nameless = `there are no credentials${cureWords().giveS3Identity}`;
+  const nameless = describeNone(lacking);
   return {
     away: `${nameless}; the metadata service of this machine, which may give them one, does not answer`,
     cure: nameless,
@@ -55,11 +58,14 @@ export function podIdentity(): Provider {
   // No tries here: `attempt` in remote-store.ts tries again, and for longer.
   const first = defaultProvider({ maxRetries: 0 });
   return async (options) => {
-    const source = sourceIn(process.env);
+    const file = await loadCredentialsFile(process.env);
     try {
       return await first(options);
     } catch (error) {
-      if (source === undefined) throw error;
+      const lacking = file === undefined ? '' : await describeLacking(file);
+      const source = sourceIn(process.env, lacking);
+      if (source === undefined)
+        throw lacking ? new StoreError('STORE_ACCESS_DENIED', describeNone(lacking), { cause: error }) : error;
       if (source.ask === undefined) throw translateFailure(error as Failure, source);
       return await source.ask().catch((failure: Failure) => {
         throw translateFailure(failure, source);

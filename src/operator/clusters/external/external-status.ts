@@ -12,6 +12,7 @@ import {
 import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import { timestamp } from '../../../api/timestamp.ts';
+import { decodeText } from '../../../base/saved-text.ts';
 import { knowsLeader } from '../../../engines/engine.ts';
 import { profileOf } from '../../../engines/register.ts';
 import type { EventInput } from '../../../kube/contract.ts';
@@ -270,7 +271,7 @@ export function certificateSaid(pem: string | Uint8Array | undefined, now: Date)
 
 function leafOf(pem: string | Uint8Array | undefined) {
   try {
-    return certificatesOf(Buffer.from(pem ?? []).toString('utf8'))[0];
+    return certificatesOf(decodeText(Buffer.from(pem ?? [])))[0];
   } catch {
     return undefined;
   }

@@ -2,9 +2,11 @@
  * The certificates and the user with which the operator connects to external clusters, from the Secrets that their
  * RaftCluster names.
  */
+
 import type { ExternalCluster } from '../../../api/cluster.ts';
 import type { Explanation } from '../../../api/conditions.ts';
 import { CLUSTER_CREDENTIALS, isProduct } from '../../../api/external.ts';
+import { decodeText } from '../../../base/saved-text.ts';
 import {
   type Access,
   accessIn,
@@ -78,7 +80,7 @@ function faultIn(
     ['ca.crt', firstWith(all, 'ca.crt')],
     ['tls.crt', firstWith(all, 'tls.crt', 'tls.key')],
   ] as const)
-    if (given && !Buffer.from(given[file] ?? []).includes('-----BEGIN CERTIFICATE-----'))
+    if (given && !decodeText(given[file]!).includes('-----BEGIN CERTIFICATE-----'))
       return `${file} in Secret "${given.name}" is not a certificate in PEM form, which begins with -----BEGIN CERTIFICATE-----`;
   return undefined;
 }

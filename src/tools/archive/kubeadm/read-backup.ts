@@ -1,11 +1,11 @@
 /** What a backup says about the kubeadm cluster that it is of. */
 import { isIP } from 'node:net';
-import { parse } from 'yaml';
 import type { Decryption } from '../../../archives/kubernetes/decryption.ts';
 import { isJsonObject, type JsonObject } from '../../../archives/kubernetes/object-json.ts';
 import { findEtcdPrefixes, isLandmarkKey } from '../../../archives/kubernetes/object-keys.ts';
 import { decodeObject } from '../../../archives/kubernetes/stored-object.ts';
 import { readKeysAt } from '../../../archives/state/records-at.ts';
+import { parseYaml } from '../../../base/saved-yaml.ts';
 import type { HistoryAtMoment } from '../history/open-source.ts';
 import { KubeadmError } from './kubeadm-error.ts';
 import { hostOf } from './old-members.ts';
@@ -95,7 +95,7 @@ export async function readBackup(
 
 function parseConfiguration(text: string | undefined): JsonObject | undefined {
   try {
-    const parsed: unknown = parse(text ?? '', { logLevel: 'error' });
+    const [parsed] = parseYaml(Buffer.from(text ?? ''), Error);
     return isJsonObject(parsed) ? parsed : undefined;
   } catch {
     return undefined;

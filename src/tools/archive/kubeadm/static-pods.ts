@@ -5,9 +5,9 @@
 import { existsSync } from 'node:fs';
 import { readdir, readFile, rename, rmdir } from 'node:fs/promises';
 import { join, relative } from 'node:path';
-import { parse } from 'yaml';
 import { fieldAt, type Json } from '../../../archives/kubernetes/object-json.ts';
 import { makeFolder, syncFolder } from '../../../base/durable-files.ts';
+import { parseYaml, readSavedFile } from '../../../base/saved-yaml.ts';
 import { KUBERNETES_FOLDER } from '../kubeadm-flags.ts';
 import { KubeadmError } from './kubeadm-error.ts';
 
@@ -67,8 +67,7 @@ export async function readStaticPods(kubernetesFolder: string): Promise<StaticPo
   for (const name of podNames) {
     const [active, parked] = [activeFolder, parkedFolder].map((of) => join(of(kubernetesFolder), `${name}.yaml`));
     for (const file of [active!, parked!]) {
-      const text = await readIfThere(file);
-      if (text !== undefined) pods[name] ??= { ...parsePod(file, name, text), isParked: file === parked };
+      if (existsSync(file)) pods[name] ??= { ...readPod(file, name), isParked: file === parked };
     }
   }
   return pods;
@@ -82,16 +81,14 @@ export const readIfThere = (file: string): Promise<string | undefined> =>
     return undefined;
   });
 
-const parseYaml = (text: string): unknown => parse(text, { logLevel: 'error', uniqueKeys: false });
+function readManifest(file: string): unknown {
+  const refuse = (problem: string) => new KubeadmError('KUBEADM_UNSUITED', `${file} ${problem}`);
+  const [pod] = parseYaml(readSavedFile(file, refuse), refuse);
+  return pod;
+}
 
-function parsePod(file: string, name: PodName, text: string): Omit<StaticPod, 'isParked'> {
-  let pod: unknown;
-  try {
-    pod = parseYaml(text);
-  } catch (error) {
-    throw new KubeadmError('KUBEADM_UNSUITED', `${file} is not YAML: ${(error as Error).message.split(/:?\n/)[0]}`);
-  }
-  const program = readProgram(pod, name);
+function readPod(file: string, name: PodName): Omit<StaticPod, 'isParked'> {
+  const program = readProgram(readManifest(file), name);
   if (program === undefined)
     throw new KubeadmError('KUBEADM_UNSUITED', `${file} is not as kubeadm writes it: it has no container ${name}`);
   return program;
@@ -141,8 +138,7 @@ export function toHostPath({ mounts }: Program, path: string): string {
 /** The pods that a kubelet would start from this folder. It skips hidden files, and those that it cannot read. */
 export async function listPodNames(folder: string): Promise<string[]> {
   const files = (await readdir(folder).catch(() => [])).filter((name) => !name.startsWith('.'));
-  const readName = async (file: string) =>
-    textAt(parseYaml(await readFile(join(folder, file), 'utf8')), 'metadata', 'name');
+  const readName = async (file: string) => textAt(readManifest(join(folder, file)), 'metadata', 'name');
   const names = await Promise.all(files.map((file) => readName(file).catch(() => undefined)));
   return names.filter((name) => name !== undefined);
 }

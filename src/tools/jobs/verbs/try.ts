@@ -10,6 +10,7 @@ import type { ArchiveResult } from '../../../archives/contract/job-result.ts';
 import { EntrySet } from '../../../archives/format/products/entry-set.ts';
 import { ArchiveError, type Contents, type ProductEntry } from '../../../archives/format/types.ts';
 import { EngineError } from '../../../base/engine-error.ts';
+import { decodeText } from '../../../base/saved-text.ts';
 import { describeKms } from '../../../engines/products/nomad-keyring.ts';
 import { NotDecryptedError, type Trial, tryArchive } from '../../../engines/products/throw-away.ts';
 import { toArchiveResult } from '../archive-result.ts';
@@ -84,7 +85,7 @@ async function findKeys(product: Product, contents: Contents | undefined, folder
       `a KMS wraps the keys of the archive, and Nomad can read no variable without it. Put your servers' block ${describeKms(kms)} into the key seal.hcl of ${SECRET}`,
     );
   if (product !== 'Vault' || folder === undefined) return kms.length > 0 ? block : undefined;
-  const keys = parseUnsealKeys(await readFile(join(folder, 'unseal-keys'), 'utf8').catch(() => ''));
+  const keys = parseUnsealKeys(await readFile(join(folder, 'unseal-keys')).then(decodeText, () => ''));
   if (!block && keys.length === 0)
     throw new ArchiveError(
       'ARCHIVE_KEY_MISSING',
@@ -103,7 +104,7 @@ async function findKeys(product: Product, contents: Contents | undefined, folder
  * Users keep the whole output of `vault operator init`, as text or as JSON. A key has 32 or 33 bytes, in Base64 or hex.
  */
 function parseUnsealKeys(text: string): readonly string[] {
-  const words = text.replaceAll('\0', '').split(/[\s",:[\]\ufeff]+/);
+  const words = text.split(/[\s",:[\]]+/);
   const keys = words.flatMap((word) => {
     if (/^[0-9a-f]{64}([0-9a-f]{2})?$/i.test(word)) return word.toLowerCase();
     return /^[A-Za-z0-9+/]{43}[A-Za-z0-9+/=]$/.test(word) ? Buffer.from(word, 'base64').toString('hex') : [];

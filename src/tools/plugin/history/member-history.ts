@@ -11,9 +11,10 @@ import {
   type RaftCluster,
 } from '../../../api/cluster.ts';
 import type { ChangeHistory } from '../../../archives/state/state-history.ts';
+import { parsePassword } from '../../../base/bare-text.ts';
 import { EngineError } from '../../../base/engine-error.ts';
 import { joinTimes, type RevisionTimes } from '../../../base/revision-times.ts';
-import { type Access, textOf } from '../../../engines/connection-credentials.ts';
+import type { Access } from '../../../engines/connection-credentials.ts';
 import { type MemberState, openMemberState } from '../../../engines/member-state.ts';
 import { openEngine } from '../../../engines/register.ts';
 import { isNotFound } from '../../../kube/errors.ts';
@@ -162,7 +163,7 @@ async function readRootAccess(session: Session, cluster: RaftCluster): Promise<A
   try {
     if (hasTls) return { tls: await readCertificates(session, cluster, secret) };
     const { data = {} } = await session.client.get(secrets, session.ref(secret));
-    return { user: { name: 'root', password: textOf(Buffer.from(data['password'] ?? '', 'base64')) } };
+    return { user: { name: 'root', password: parsePassword(Buffer.from(data['password'] ?? '', 'base64')) } };
   } catch (error) {
     const why = `${name} has users, and sends a snapshot only to a user with the role root`;
     if (isForbidden(error)) throw new Failure(`${why}. You need the right to read the Secret ${secret}`);

@@ -148,6 +148,8 @@ describe('the credentials of a bucket of Google', () => {
       const other = privateKey.export({ type: 'pkcs8', format: 'pem' });
       const cases = [
         ['{', 'are not JSON'],
+        ['{\n"type": 1,\n}', 'see line 3'],
+        ['```json\n{}\n```', 'line 1 is a code fence'],
         [' \n', 'GOOGLE_CREDENTIALS is empty'],
         [
           '{"type":"authorized_user"}',
