@@ -1,5 +1,6 @@
 /** Finds the certificates, the user and the tokens with which to connect to members, in several Secrets or folders. */
 
+import { bareText } from '../base/bare-text.ts';
 import { decodeText } from '../base/saved-text.ts';
 import type { Endpoint } from './engine.ts';
 import type { ProductIdentity } from './products/product.ts';
@@ -45,7 +46,7 @@ export function accessIn(all: readonly Given[], serverName: string | undefined):
 
 /** The tokens and AppRoles, in their order. `path`: where Vault has mounted AppRoles. */
 export function identitiesIn(all: readonly Given[], path = 'approle'): ProductIdentity[] {
-  const bare = (bytes: Uint8Array | undefined) => bareToken(textOf(bytes));
+  const bare = (bytes: Uint8Array | undefined) => bareText(textOf(bytes));
   return all.flatMap((given) => [
     ...(has(given, 'token') ? [{ token: bare(given.token) }] : []),
     ...(firstWith([given], 'role_id', 'secret_id')
@@ -53,6 +54,3 @@ export function identitiesIn(all: readonly Given[], path = 'approle'): ProductId
       : []),
   ]);
 }
-
-/** No token has blanks or quotes around it. */
-export const bareToken = (text: string): string => text.trim().replace(/^(["'])(.*)\1$/, '$2');

@@ -5,6 +5,7 @@
 
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
+import { bareText } from '../../base/bare-text.ts';
 import { cureWords } from '../../base/cure-words.ts';
 import { type Entries, findFreeId, newKeyIn } from '../../base/key-commands.ts';
 import { decodeText } from '../../base/saved-text.ts';
@@ -91,10 +92,7 @@ function formatIds(held: ReadonlyMap<string, unknown>): string {
  */
 function decodeKey(value: Uint8Array): Uint8Array | undefined {
   if (value.length === keyBytes) return value;
-  const text = decodeText(value)
-    .trim()
-    .replace(/^(["'])(.*)\1$/s, '$2')
-    .trim();
+  const text = bareText(decodeText(value));
   if (/^[0-9a-f]{64}$/i.test(text)) return Buffer.from(text, 'hex');
   if (/^[-_+/A-Za-z0-9]{43}=?$/.test(text)) return Buffer.from(text, 'base64');
   // 32 raw bytes, and the line break that an editor added.

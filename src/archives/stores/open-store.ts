@@ -1,4 +1,5 @@
 import { byPlace } from '../../api/store.ts';
+import { bareText } from '../../base/bare-text.ts';
 import { cureWords } from '../../base/cure-words.ts';
 import type { TokenSource } from './access-token.ts';
 import { AzureStore } from './azure/azure.ts';
@@ -7,7 +8,7 @@ import { forbidChanges } from './read-only-store.ts';
 import { S3Store } from './s3/s3.ts';
 import { patience } from './s3/s3-exchange.ts';
 import { type Environment, type S3Credentials, type Store, StoreError, type StoreSpec } from './store.ts';
-import { bareText, credentialsIn } from './store-secret.ts';
+import { credentialsIn } from './store-secret.ts';
 import { VolumeStore } from './volume/volume.ts';
 
 export interface OpenOptions {

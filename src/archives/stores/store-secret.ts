@@ -1,5 +1,7 @@
 /** The Secret that a store names, and the variables through which a process that opens the store gets its content. */
+
 import { byPlace, type RaftSnapshotStoreSpec } from '../../api/store.ts';
+import { bareText } from '../../base/bare-text.ts';
 import { type Environment, StoreError } from './store.ts';
 
 export interface StoreSecret {
@@ -56,17 +58,6 @@ export function secretOf(spec: RaftSnapshotStoreSpec): StoreSecret | undefined {
 
 /** The names that Azure's own tools know. */
 export const azureKeys = ['AZURE_STORAGE_KEY', 'AZURE_STORAGE_SAS_TOKEN', 'AZURE_STORAGE_CONNECTION_STRING'] as const;
-
-/**
- * What a Secret or a variable holds, without the blanks, the newline and the quotes that an editor or a shell left
- * around it.
- */
-export function bareText(value: string | undefined): string | undefined {
-  return value
-    ?.trim()
-    .replace(/^(["'])(.*)\1$/s, '$2')
-    .trim();
-}
 
 /**
  * The values of these variables. If all that are set are empty, that is a mistake in a Secret. Then this throws, and

@@ -1,12 +1,12 @@
 /** A configuration file of etcd (`etcd.conf.yml.sample`). Its keys are flags; some of them are in sections. */
 
+import { bareText } from '../../base/bare-text.ts';
 import { nearest } from '../../base/did-you-mean.ts';
 import { isObject } from '../../base/is-object.ts';
 import { AS_WRITTEN, parseYaml, readSavedFile, resolvePlain } from '../../base/saved-yaml.ts';
 import { currentName, foreignFlags } from './etcd-flags.ts';
 import { isSwitch, type Values } from './flag-sources.ts';
 import { flags, isFlag } from './flag-table.ts';
-import { bare } from './flag-values.ts';
 import { wrongFlag as wrong } from './node-error.ts';
 
 /** The flags for the keys of each section. A key that is not in `names` has the flag's own name, without the prefix. */
@@ -77,7 +77,7 @@ const pairsOf = (fields: object) => Object.entries(fields).map(([key, value]) =>
 
 function textOf(value: unknown): string {
   if (Array.isArray(value)) return value.map(textOf).join(',');
-  if (!isObject(value)) return bare(String(value ?? ''));
+  if (!isObject(value)) return bareText(String(value ?? ''));
   return Object.entries(value)
     .map(([key, its]) => `${key}=${textOf(its)}`)
     .join(',');

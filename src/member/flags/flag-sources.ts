@@ -1,8 +1,9 @@
 /** Where the values of flags come from: the command line, the environment, and a configuration file of etcd. */
+import { bareText } from '../../base/bare-text.ts';
 import { nearest } from '../../base/did-you-mean.ts';
 import { asks, currentName, foreignFlags } from './etcd-flags.ts';
 import { type FlagName, flags, isFlag } from './flag-table.ts';
-import { bare, switchOf } from './flag-values.ts';
+import { switchOf } from './flag-values.ts';
 import { NodeError, wrongFlag as wrong } from './node-error.ts';
 
 export interface Sources {
@@ -38,7 +39,7 @@ export function parseWords(argv: readonly string[]): Values {
         i++;
       }
     }
-    given.set(name, bare(value));
+    given.set(name, bareText(value));
   }
   return given;
 }
@@ -51,7 +52,10 @@ export function readFirstFlags(
   if (argv.includes('--help') || argv.includes('-h')) return { version: false, configFile: undefined };
   const given = parseWords(argv);
   const path = given.get('config-file') ?? environment['RAFTSMAN_CONFIG_FILE'] ?? environment['ETCD_CONFIG_FILE'] ?? '';
-  return { version: switchOf(given.get('version') ?? '') === true, configFile: path === '' ? undefined : bare(path) };
+  return {
+    version: switchOf(given.get('version') ?? '') === true,
+    configFile: path === '' ? undefined : bareText(path),
+  };
 }
 
 /** Whether the flag may be given without a value, as in Go. */
@@ -90,7 +94,7 @@ export function sourcesOf(given: Values, environment: NodeJS.ProcessEnv, file: V
   }
   const own = (name: FlagName): string | undefined => {
     const value = environment[variableOf('RAFTSMAN', name)];
-    return value === undefined ? undefined : bare(value);
+    return value === undefined ? undefined : bareText(value);
   };
   const read = (name: FlagName): string | undefined =>
     file ? (own(name) ?? file.get(name)) : (given.get(name) ?? own(name) ?? others.get(name));
@@ -117,7 +121,7 @@ function withVariables(given: Values, environment: NodeJS.ProcessEnv, remarks: s
     } else if (given.has(name)) {
       remarks.push(`${variable} has no effect: --${name} is given`);
     } else {
-      values.set(name, bare(value));
+      values.set(name, bareText(value));
     }
   }
   if (strangers.length > 0) remarks.push(`not flags of etcd: ${strangers.sort().join(', ')}`);

@@ -1,13 +1,6 @@
 /** Reads values of flags, variables and keys of the configuration file. */
 import { wrongFlag as wrong } from './node-error.ts';
 
-/** Removes the blanks and quotes that files and shells leave around a value. */
-export function bare(text: string): string {
-  const trimmed = text.trim();
-  const quoted = /^(["'])(.*)\1$/s.exec(trimmed);
-  return quoted ? quoted[2]!.trim() : trimmed;
-}
-
 export const listOf = (text: string): string[] =>
   text
     .split(',')

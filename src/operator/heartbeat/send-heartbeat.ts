@@ -1,10 +1,11 @@
 /** Calls the URL in a Secret. That URL is a credential, so no message has any part of it, nor the text of an error. */
+
 import http from 'node:http';
 import https from 'node:https';
 import type { Observation } from '../../api/conditions.ts';
 import { HEARTBEAT_LABEL } from '../../api/policy.ts';
 import type { Environment } from '../../archives/stores/store.ts';
-import { bareText } from '../../archives/stores/store-secret.ts';
+import { bareText } from '../../base/bare-text.ts';
 import { proxyFrom } from '../../base/proxy.ts';
 import { decodeText } from '../../base/saved-text.ts';
 import type { Secret } from '../../kube/kinds.ts';

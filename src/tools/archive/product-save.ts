@@ -1,11 +1,13 @@
 /** `raftsman archive save` for Vault, Nomad and Consul. It reaches their servers as their own commands do. */
+
 import { type ProxyEnv, validateHeaderName, validateHeaderValue } from 'node:http';
 import { unescape as decode } from 'node:querystring';
 import type { Product } from '../../api/external.ts';
 import type { ArchiveWriting } from '../../archives/format/types.ts';
+import { bareText } from '../../base/bare-text.ts';
 import { readMachineAuthorities } from '../../base/client-tls.ts';
 import { findProxyVariable, proxyFrom } from '../../base/proxy.ts';
-import { accessIn, bareToken } from '../../engines/connection-credentials.ts';
+import { accessIn } from '../../engines/connection-credentials.ts';
 import { givenIn } from '../../engines/endpoints.ts';
 import { SOCKET_URL } from '../../engines/products/connections.ts';
 import { archiveOfServers, type SentOptions } from '../../engines/products/sent-archive.ts';
@@ -41,7 +43,7 @@ export async function saveOfProduct<T>(
     proxyEnv: own.proxyEnv ?? findProxy(env, urls[0]!),
     headers: { ...(login !== undefined && { authorization: formatBasic(login) }), ...headers },
     ...own,
-    identities: token?.trim() ? [{ token: bareToken(token) }] : [],
+    identities: token?.trim() ? [{ token: bareText(token) }] : [],
     places: {
       engine: '--engine',
       endpoints: address.name,

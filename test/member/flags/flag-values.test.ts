@@ -1,7 +1,8 @@
 import { describe, expect, test } from '@jest/globals';
 import * as fc from 'fast-check';
+import { bareText } from '../../../src/base/bare-text.ts';
 import { nearest } from '../../../src/base/did-you-mean.ts';
-import { bare, durationOf, switchOf } from '../../../src/member/flags/flag-values.ts';
+import { durationOf, switchOf } from '../../../src/member/flags/flag-values.ts';
 
 /** Whole milliseconds as Go's `time.Duration.String` writes them. */
 function goText(ms: number): string {
@@ -52,7 +53,7 @@ describe('values', () => {
     ['"m0', '"m0'],
     ['""', ''],
   ])('%j is %j without the white space and line ends of files', (text, value) => {
-    expect(bare(text)).toBe(value);
+    expect(bareText(text)).toBe(value);
   });
 
   test('of a switch are those of Go', () => {

@@ -1,12 +1,13 @@
 /** Finds endpoint and credentials of a store in Azure: in its spec, a Secret, or the pod's workload identity. */
 
 import type { AzureSpec } from '../../../api/store-azure.ts';
+import { bareText } from '../../../base/bare-text.ts';
 import { cureWords } from '../../../base/cure-words.ts';
 import { deniedError, KeptToken, readCredentials, type TokenSource } from '../access-token.ts';
 import type { StoreRequest } from '../http-exchange.ts';
 import { askLibrary } from '../library-token.ts';
 import { type Environment, type StoreCallOptions, StoreError } from '../store.ts';
-import { azureKeys, bareText, credentialsIn } from '../store-secret.ts';
+import { azureKeys, credentialsIn } from '../store-secret.ts';
 
 export interface AzureAccess {
   /** Of the Blob service, without a slash at its end. */

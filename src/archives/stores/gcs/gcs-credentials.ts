@@ -4,12 +4,13 @@
  */
 
 import { createPrivateKey } from 'node:crypto';
+import { bareText } from '../../../base/bare-text.ts';
 import { cureWords } from '../../../base/cure-words.ts';
 import { findPasteFault } from '../../../base/paste-faults.ts';
 import { askForToken, deniedError, readCredentials, type TokenSource, tokenIn } from '../access-token.ts';
 import { askLibrary } from '../library-token.ts';
 import { type Environment, StoreError } from '../store.ts';
-import { bareText, credentialsIn } from '../store-secret.ts';
+import { credentialsIn } from '../store-secret.ts';
 import { type ExternalAccount, federated } from './gcs-federation.ts';
 import type { AccountKey } from './google-tokens.ts';
 

@@ -1,10 +1,11 @@
 /** `~/.aws/credentials`. The SDK skips what it does not understand there, without a word. */
+
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { externalDataInterceptor, getHomeDir, getProfileName, loadSharedConfigFiles } from '@smithy/core/config';
+import { bareText } from '../../../base/bare-text.ts';
 import { decodeText } from '../../../base/saved-text.ts';
 import type { Environment } from '../store.ts';
-import { bareText } from '../store-secret.ts';
 
 /** Hands the file to the SDK in the one spelling that it reads. Returns its path, if it exists. */
 export async function loadCredentialsFile(env: Environment): Promise<string | undefined> {

@@ -4,7 +4,8 @@
  */
 
 import type { Environment } from '../../../archives/stores/store.ts';
-import { bareText, type StoreSecret } from '../../../archives/stores/store-secret.ts';
+import type { StoreSecret } from '../../../archives/stores/store-secret.ts';
+import { bareText } from '../../../base/bare-text.ts';
 import type { Secret } from '../../../kube/kinds.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { MANAGED_BY } from '../../resources/labels.ts';

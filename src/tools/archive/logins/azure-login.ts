@@ -1,11 +1,12 @@
 /** Tokens for a client secret, for `az login`, or for the machine's managed identity. */
+
 import { AzureCliCredential, ClientSecretCredential, ManagedIdentityCredential } from '@azure/identity';
 import { deniedError, type TokenSource } from '../../../archives/stores/access-token.ts';
 import { tokenOf } from '../../../archives/stores/azure/azure-tokens.ts';
 import { azureTransport } from '../../../archives/stores/azure/azure-transport.ts';
 import { askLibrary } from '../../../archives/stores/library-token.ts';
 import type { Environment } from '../../../archives/stores/store.ts';
-import { bareText } from '../../../archives/stores/store-secret.ts';
+import { bareText } from '../../../base/bare-text.ts';
 import { firstThatWorks } from './first-that-works.ts';
 
 /** The library also reads the variables of this process, for the addresses of its servers. */

@@ -2,13 +2,14 @@
  * The cloud logins of a person or a machine. Only `raftsman archive` uses them, and loads their libraries when it needs
  * a token.
  */
+
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { deniedError, type TokenSource } from '../../../archives/stores/access-token.ts';
 import { googleTokens } from '../../../archives/stores/gcs/gcs-credentials.ts';
 import { jsonOf } from '../../../archives/stores/parse-answers.ts';
 import type { Environment, StoreSpec } from '../../../archives/stores/store.ts';
-import { bareText } from '../../../archives/stores/store-secret.ts';
+import { bareText } from '../../../base/bare-text.ts';
 import type { FindLogin } from '../terminal.ts';
 import { firstThatWorks } from './first-that-works.ts';
 
