@@ -1,7 +1,7 @@
 /** `--auth-token`: which tokens members give to users who sign in. */
 import { readFileSync } from 'node:fs';
 import { duration } from './flag-values.ts';
-import type { Jwt, JwtMethod } from './jwt.ts';
+import { Jwt, type JwtMethod, jwtMethods } from './jwt.ts';
 import { wrongFlag } from './node-error.ts';
 
 export type TokenOptions =
@@ -19,8 +19,6 @@ export type TokenOptions =
     };
 
 export type TokenKind = { readonly kind: 'simple' | 'none' } | { readonly kind: 'jwt'; readonly jwt: Jwt };
-
-const jwtMethods = [...['RS', 'PS', 'ES', 'HS'].flatMap((kind) => [256, 384, 512].map((bits) => kind + bits)), 'EdDSA'];
 
 const wrong = (message: string): Error => wrongFlag('auth-token', message);
 
@@ -49,10 +47,8 @@ export function parseTokenOptions(text: string): TokenOptions {
 }
 
 /** Reads the keys. Throws `NODE_FLAG_INVALID` if they cannot be used. */
-export async function openTokens(options: TokenOptions): Promise<TokenKind> {
+export function openTokens(options: TokenOptions): TokenKind {
   if (options.kind !== 'jwt') return options;
-  // Few members use it, and it costs memory and time at the start.
-  const { Jwt } = await import('./jwt.ts');
   const { kind, method, publicKey, privateKey, ttl: ttlSeconds } = options;
   const read = (file: string | undefined) => (file === undefined ? undefined : readFileSync(file));
   try {
@@ -63,4 +59,4 @@ export async function openTokens(options: TokenOptions): Promise<TokenKind> {
   }
 }
 
-const isMethod = (name: string | undefined): name is JwtMethod => jwtMethods.includes(name ?? '');
+const isMethod = (name: string | undefined): name is JwtMethod => (jwtMethods as readonly unknown[]).includes(name);

@@ -90,7 +90,7 @@ export class RunningMember {
   #removed = false;
 
   static async start(options: NodeOptions, log: Log): Promise<RunningMember> {
-    const tokens = await openTokens(options.authToken);
+    const tokens = openTokens(options.authToken);
     const metrics = new NodeMetrics(options.metrics === 'extensive');
     const failure = Promise.withResolvers<unknown>();
     const certificates = await openCertificates(options, log);

@@ -103,11 +103,9 @@ describe('--auth-token', () => {
     expect(() => parseTokenOptions(text)).toThrow(expect.objectContaining({ code: 'NODE_FLAG_INVALID' }));
   });
 
-  test('keys that cannot be read or used are reported', async () => {
+  test('keys that cannot be read or used are reported', () => {
     const options = parseTokenOptions('jwt,sign-method=RS256,priv-key=/nowhere/key.pem');
-    await expect(openTokens(options)).rejects.toThrow(/--auth-token: ENOENT.*\/nowhere\/key\.pem/);
-    await expect(openTokens(parseTokenOptions('jwt,sign-method=RS256'))).rejects.toThrow(
-      /--auth-token: RS256 needs a key/,
-    );
+    expect(() => openTokens(options)).toThrow(/--auth-token: ENOENT.*\/nowhere\/key\.pem/);
+    expect(() => openTokens(parseTokenOptions('jwt,sign-method=RS256'))).toThrow(/--auth-token: RS256 needs a key/);
   });
 });

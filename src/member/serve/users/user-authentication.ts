@@ -4,7 +4,7 @@ import type { Log } from '../../../base/log.ts';
 import { EtcdError, etcdError } from '../../../etcd/errors.ts';
 import type { Caller, Route } from '../../../etcd/routes.ts';
 import { status } from '../../../etcd/status.ts';
-import type { Jwt } from '../../flags/jwt.ts';
+import { type Jwt, revisionIn } from '../../flags/jwt.ts';
 import type { TokenKind } from '../../flags/token-options.ts';
 import type { MemberDriver } from '../../run/member-driver.ts';
 import type { KeyValues } from '../../state/kv.ts';
@@ -155,6 +155,6 @@ function jwtIssuer(keyValues: KeyValues, jwt: Jwt): Issuer {
       if (token !== undefined) return token;
       throw new EtcdError('ETCD_OTHER', status.UNKNOWN, 'auth: token signing attempted with verify-only key');
     },
-    isAhead: (token) => jwt.revisionIn(token) > keyValues.users.revision,
+    isAhead: (token) => revisionIn(token) > keyValues.users.revision,
   };
 }

@@ -116,7 +116,7 @@ test('signed tokens: hold the revision of the users at which they were given, an
   const file = join(folder, 'key.pem');
   const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   writeFileSync(file, privateKey.export({ type: 'pkcs8', format: 'pem' }));
-  await begin({ token: await openTokens(parseTokenOptions(`jwt,sign-method=ES256,priv-key=${file}`)) });
+  await begin({ token: openTokens(parseTokenOptions(`jwt,sign-method=ES256,priv-key=${file}`)) });
 
   const before = single.keyValues.appliedIndex;
   const { token } = await clientOf().call(authMethods.authenticate, alice);
