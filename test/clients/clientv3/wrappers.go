@@ -231,8 +231,8 @@ func named(ctx context.Context, t *teller) error {
 		return err
 	}
 	left, err := manager.List(ctx)
-	// Any member answers, and one may be a moment behind.
-	for err == nil && len(left) > 1 {
+	// Any member answers, and one may be a moment behind: also behind the first endpoint.
+	for err == nil && len(left) != 1 {
 		left, err = manager.List(ctx)
 	}
 	return first(err, expect("endpoints", len(left), 1), expect("the one left", left["service/one"].Addr, "one:1"))
