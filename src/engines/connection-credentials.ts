@@ -46,7 +46,8 @@ export function accessIn(all: readonly Given[], serverName: string | undefined):
 
 /** The tokens and AppRoles, in their order. `path`: where Vault has mounted AppRoles. */
 export function identitiesIn(all: readonly Given[], path = 'approle'): ProductIdentity[] {
-  const bare = (bytes: Uint8Array | undefined) => bareText(textOf(bytes));
+  // A stored Secret may have UTF-16 without a byte order mark. No token has a zero byte.
+  const bare = (bytes: Uint8Array | undefined) => bareText(textOf(bytes).replaceAll('\0', ''));
   return all.flatMap((given) => [
     ...(has(given, 'token') ? [{ token: bare(given.token) }] : []),
     ...(firstWith([given], 'role_id', 'secret_id')

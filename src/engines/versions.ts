@@ -8,11 +8,9 @@ import type { EngineProfile } from './profile.ts';
 
 export type Version = SemVer;
 
-/** The text may become an image's tag, so it must have no blanks and no `+build`, which the library would skip. */
-export function parseVersion(text: string): Version | undefined {
-  const version = parse(text);
-  return version?.version === text.replace(/^v/, '') ? version : undefined;
-}
+/** The text may be or become an image's tag. That has no blanks and no `+build`, but may have a suffix such as `-01`. */
+export const parseVersion = (text: string): Version | undefined =>
+  (/^v?\d+\.\d+\.\d+(-[\w.-]{1,32})?$/.test(text) && parse(text, { loose: true })) || undefined;
 
 /**
  * The version that members will run by their spec. Where that names only an image, it is the image's tag; undefined

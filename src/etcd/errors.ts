@@ -107,7 +107,6 @@ export type EtcdErrorCode =
   | 'ETCD_CANCELLED'
   /** The server does not serve this call. */
   | 'ETCD_UNIMPLEMENTED'
-  /** A member of the cluster runs a version that does not know this request, and would stop when it applies it. */
   /** A message that cannot be decoded as its type. */
   | 'ETCD_MALFORMED'
   /** An answer that is larger than allowed for its kind, or than memory holds. It was not read. */

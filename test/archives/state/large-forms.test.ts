@@ -64,3 +64,9 @@ test('only the first block of zstd is unpacked, because the first bytes may hold
   // Further on, this damage would be noticed.
   expect(formOf(packed.fill(255, packed.length - 16))?.name).toBe('snapshot of a member of Raftsman, zstd');
 });
+
+test.each([
+  ['pzstd', Buffer.from('502a4d180400000000100000', 'hex'), /pzstd: unpack it first/],
+  // As `zstd --long=30` begins a pipe.
+  ['a large window', Buffer.from('28b52ffd04a0090000ff', 'hex'), /unpack it first with zstd -d --long=31/],
+])('zstd with %s is not called damaged', (_, head, advice) => expect(() => formOf(head)).toThrow(advice));

@@ -114,6 +114,16 @@ describe('the credentials file of AWS', () => {
     expect(JSON.stringify(await signedBy())).toContain('Credential=AKIAFILE/');
   });
 
+  test('keeps the quotes of credential_process, and does not blame the keys if that fails', async () => {
+    const program = join(folder, 'my program');
+    const answer = JSON.stringify({ Version: 1, AccessKeyId: 'AKIAPROGRAM', SecretAccessKey: 'hush' });
+    await writeFile(program, `#!/bin/sh\n[ "$1" = 'a b' ] && echo '${answer}'`, { mode: 0o755 });
+    await save(`[default]\ncredential_process = "${program}" "a b"\n`);
+    expect(JSON.stringify(await signedBy())).toContain('Credential=AKIAPROGRAM/');
+    await save(`[default]\ncredential_process = "${program}"\n`);
+    expect(await signedBy().catch((error: Error) => error.message)).not.toContain('lacks');
+  });
+
   test.each([
     [clean.replace('[default]', ''), 'which has no keys under a line [default]'],
     [clean.replace('default', 'backups'), 'name another profile in AWS_PROFILE'],

@@ -279,6 +279,8 @@ describe('the image of etcd', () => {
   test.each([
     [{ version: '3.5.35' }, '--experimental-snapshot-catchup-entries=10240'],
     [{ image: 'here:5000/etcd:v3.5.35' }, '--experimental-snapshot-catchup-entries=10240'],
+    [{ image: 'here:5000/etcd:3.5.21-2025.01.15' }, '--experimental-snapshot-catchup-entries=10240'],
+    [{ version: '3.5.35-01' }, '--experimental-snapshot-catchup-entries=10240'],
     [{ image: 'here:5000/etcd' }, '--snapshot-catchup-entries=10240'],
     [{ version: '3.6.0', image: 'etcd:v3.5.35' }, '--snapshot-catchup-entries=10240'],
   ])('%j is given %s', (more, expected) => {

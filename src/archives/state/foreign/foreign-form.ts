@@ -114,7 +114,13 @@ function plainFormOf(head: Buffer): Form | undefined {
 function unpackBeginning(packing: Packing, head: Buffer): Buffer {
   try {
     return packing.beginning(head.subarray(0, packing.packedBytes?.(head) ?? 4096));
-  } catch {
+  } catch (error) {
+    // Such a window could take gigabytes of a Job's memory.
+    if ((error as NodeJS.ErrnoException).code === 'ZSTD_error_frameParameter_windowTooLarge')
+      throw new ArchiveError(
+        'ARCHIVE_SOURCE_UNKNOWN',
+        'this is compressed by zstd with a window over 128 MiB: unpack it first with zstd -d --long=31',
+      );
     return Buffer.alloc(0);
   }
 }
@@ -158,6 +164,7 @@ const neighbours: readonly Neighbour[] = [
   },
   { is: (text) => text.startsWith('age-encryption.org/'), description: 'something encrypted by age: decrypt it first' },
   { is: (text) => text.startsWith('Salted__'), description: 'something encrypted by openssl: decrypt it first' },
+  { is: (text) => text.startsWith('P*M\x18'), description: 'something compressed by pzstd: unpack it first' },
   { is: (text) => /^BZh[1-9]/.test(text), description: 'something compressed by bzip2: unpack it first' },
   { is: (text) => text.startsWith('\xfd7zXZ'), description: 'something compressed by xz: unpack it first' },
   { is: (text) => text.startsWith('\x04\x22\x4d\x18'), description: 'something compressed by lz4: unpack it first' },

@@ -14,18 +14,21 @@ export async function loadCredentialsFile(env: Environment): Promise<string | un
   );
   const text = await readFile(path).then(decodeText, () => undefined);
   if (text === undefined) return undefined;
-  const respell = (_: string, name: string, value: string) => `${name.toLowerCase()}=${bareText(value)}`;
+  // A command line needs its quotes.
+  const respell = (_: string, name: string, value: string) =>
+    `${name.toLowerCase()}=${/credential_process/i.test(name) ? value : bareText(value)}`;
   const lines = text.split(/\r\n?|\n/).map((line) => line.replace(/^(\s*\w+)\s*[=:](.*)/, respell));
   externalDataInterceptor.interceptFile(path, lines.join('\n'));
   return path;
 }
 
-/** The end of the sentence "there are no credentials". Empty if the profile has a key. */
+/** The end of the sentence "there are no credentials". Empty if the profile has a key, or another way to get one. */
 export async function describeLacking(path: string): Promise<string> {
   const name = getProfileName({});
   const profile = (await loadSharedConfigFiles()).credentialsFile[name];
   if (profile === undefined)
     return ` in ${path}, which has no keys under a line [${name}] (add it, or name another profile in AWS_PROFILE)`;
+  if (Object.keys(profile).some((key) => /^(credential_process|role_arn|sso_)/.test(key))) return '';
   const missing = ['aws_access_key_id', 'aws_secret_access_key'].filter((key) => !profile[key]);
   return missing.length === 0 ? '' : ` in ${path}, whose profile [${name}] lacks ${missing.join(' and ')}`;
 }

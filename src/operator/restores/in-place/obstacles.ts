@@ -84,8 +84,8 @@ function findOldImage({ target: { metadata, spec, status }, settings }: WithClus
   if (spec.engine.type !== 'Embedded') return undefined;
   const old = [spec.engine.image ?? [], status?.image?.split(', ') ?? []].flat().find((image) => {
     const tagged = parseVersion(orderedVersion({ image }, profileOf('Embedded')) ?? '');
-    // The operator's own image is this release, whatever its tag says.
-    return image !== settings.image && tagged && tagged.compare(OLDEST_MEMBER) < 0;
+    // The operator's own image is this release, whatever its tag says. A suffix such as `-2` names a build.
+    return image !== settings.image && tagged && tagged.compareMain(OLDEST_MEMBER) < 0;
   });
   if (old === undefined) return undefined;
   const cure = old === spec.engine.image ? 'Remove spec.engine.image' : 'Let the operator update the members';

@@ -104,7 +104,7 @@ async function findKeys(product: Product, contents: Contents | undefined, folder
  * Users keep the whole output of `vault operator init`, as text or as JSON. A key has 32 or 33 bytes, in Base64 or hex.
  */
 function parseUnsealKeys(text: string): readonly string[] {
-  const words = text.split(/[\s",:[\]]+/);
+  const words = text.replaceAll('\0', '').split(/[\s",:[\]]+/);
   const keys = words.flatMap((word) => {
     if (/^[0-9a-f]{64}([0-9a-f]{2})?$/i.test(word)) return word.toLowerCase();
     return /^[A-Za-z0-9+/]{43}[A-Za-z0-9+/=]$/.test(word) ? Buffer.from(word, 'base64').toString('hex') : [];

@@ -133,6 +133,7 @@ describe('members that would ignore the rules for leases and users', () => {
 
   test.each([
     ['the last release', { image: 'r:0.11.0' }, 'r:0.11.0', undefined],
+    ['a build of the last release', {}, 'r:0.11.0-2', undefined],
     ['a tag that is no version', { image: 'r:own' }, 'r:own', undefined],
     ['the operator’s own image with a low tag', {}, 'own:0.1.0', 'own:0.1.0'],
     ['an etcd with a low tag', { type: 'Etcd', image: 'own/etcd:0.1.0' }, 'own/etcd:0.1.0', undefined],
