@@ -28,6 +28,5 @@ async function listSeries(program: string): Promise<string[]> {
 test('a member serves the metrics of the last release, with their types and labels', async () => {
   const before = await listSeries(await releasedProgram());
   expect(before).toContain('process_resident_memory_bytes');
-  const isNew = (line: string) => line.includes('raftsman_versions_heap_used_ratio');
-  expect((await listSeries(mainFile)).filter((line) => !isNew(line))).toEqual(before);
+  expect(await listSeries(mainFile)).toEqual(before);
 });
