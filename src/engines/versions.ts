@@ -8,7 +8,7 @@ import type { EngineProfile } from './profile.ts';
 
 export type Version = SemVer;
 
-/** The text may be or become an image's tag. That has no blanks and no `+build`, but may have a suffix such as `-01`. */
+/** The text may be or become an image's tag. That has no blanks or `+build`, but may have a suffix such as `-01`. */
 export const parseVersion = (text: string): Version | undefined =>
   (/^v?\d+\.\d+\.\d+(-[\w.-]{1,32})?$/.test(text) && parse(text, { loose: true })) || undefined;
 
