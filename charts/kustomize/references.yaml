@@ -342,3 +342,6 @@ nameReference:
       - path: spec/jobTemplate/spec/template/spec/containers/envFrom/secretRef/name
       - path: spec/jobTemplate/spec/template/spec/initContainers/env/valueFrom/secretKeyRef/name
       - path: spec/jobTemplate/spec/template/spec/initContainers/envFrom/secretRef/name
+images:
+  - kind: Deployment
+    path: spec/template/metadata/annotations/raftsman.dev\/member-image

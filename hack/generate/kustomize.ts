@@ -1,4 +1,4 @@
-/** The kustomize component that tells which fields of our kinds name other objects. */
+/** The kustomize component. It tells which fields name other objects, and where the image of members is. */
 import { parse, stringify } from 'yaml';
 import { kinds } from '../../src/api/kinds.ts';
 import { crdFiles } from './crd-files.ts';
@@ -32,6 +32,41 @@ const clientSecretPaths = ['spec', 'spec/template/spec', 'spec/jobTemplate/spec/
     `${pod}/${list}/envFrom/secretRef/name`,
   ]),
 ]);
+
+/**
+ * kustomize cannot be told that one variable holds an image, only that all do: it would then also rewrite an
+ * application's `DATABASE=postgres`. So RAFTSMAN_IMAGE reads an annotation, and `images` changes that.
+ */
+const IMAGE = `${GROUP}/member-image`;
+const images = [{ kind: 'Deployment', path: `spec/template/metadata/annotations/${IMAGE.replace('/', '\\/')}` }];
+
+const copyImage = [
+  // Members must never get the image of a container that a base has put first.
+  { op: 'test', path: '/spec/template/spec/containers/0/name', value: 'operator' },
+  {
+    op: 'copy',
+    from: '/spec/template/spec/containers/0/image',
+    path: `/spec/template/metadata/annotations/${IMAGE.replace('/', '~1')}`,
+  },
+];
+
+const variable = {
+  name: 'RAFTSMAN_IMAGE',
+  value: null,
+  valueFrom: { fieldRef: { fieldPath: `metadata.annotations['${IMAGE}']` } },
+};
+const readImage = {
+  apiVersion: 'apps/v1',
+  kind: 'Deployment',
+  metadata: { name: 'any' },
+  spec: { template: { spec: { containers: [{ name: 'operator', env: [variable] }] } } },
+};
+
+/** Unlike a replacement, a patch may match nothing: most bases that use the component have no operator. */
+const patches = [copyImage, readImage].map((patch) => ({
+  target: { kind: 'Deployment', labelSelector: 'app.kubernetes.io/name=raftsman,app.kubernetes.io/component=operator' },
+  patch: stringify(patch),
+}));
 
 interface Schema {
   readonly properties?: Readonly<Record<string, Schema>>;
@@ -72,11 +107,12 @@ export function componentFiles(): ReadonlyMap<string, string> {
     apiVersion: 'kustomize.config.k8s.io/v1alpha1',
     kind: 'Component',
     configurations: ['references.yaml'],
+    patches,
   };
   const format = (value: object) =>
-    `# Generated from the schemas by \`make generate\`.\n${stringify(value, { aliasDuplicateObjects: false })}`;
+    `# Generated from the schemas by \`make generate\`.\n${stringify(value, { aliasDuplicateObjects: false, blockQuote: 'literal' })}`;
   return new Map([
     ['kustomization.yaml', format(component)],
-    ['references.yaml', format({ nameReference })],
+    ['references.yaml', format({ nameReference, images })],
   ]);
 }

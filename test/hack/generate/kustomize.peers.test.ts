@@ -1,15 +1,16 @@
 /**
- * The real kustomize renames the examples, with the component that we ship.
+ * The real kustomize renames the examples and changes the operator's image, with the component that we ship.
  *
  * @needs conda
  */
 import { execFileSync } from 'node:child_process';
-import { cpSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { expect, test } from '@jest/globals';
+import { beforeAll, describe, expect, test } from '@jest/globals';
 import { parseAllDocuments } from 'yaml';
 import { isReference, listFields } from '../../../hack/generate/kustomize.ts';
 import { tool } from '../../../hack/kubernetes/go-build.ts';
+import { type OperatorFlags, parseOperatorFlags } from '../../../src/operator/start/operator-flags.ts';
 import { newFolder } from '../../setup/folder.ts';
 
 const root = resolve(import.meta.dirname, '../../..');
@@ -62,6 +63,81 @@ test.each([undefined, 'staging'])(
     });
   },
 );
+
+describe('`images`', () => {
+  const name = 'registry.example/raftsman';
+  const [released, other] = ['a', 'b'].map((digit) => `sha256:${digit.repeat(64)}`);
+  const application = {
+    apiVersion: 'apps/v1',
+    kind: 'Deployment',
+    metadata: { name: 'shop' },
+    spec: { template: { spec: { containers: [{ name: 'shop', env: [{ name: 'DATABASE', value: 'postgres' }] }] } } },
+  };
+  let install: string;
+  beforeAll(async () => {
+    const image = `--set=image.repository=${name},image.tag=1.0.0,image.digest=${released}`;
+    const words = ['template', 'raftsman', join(root, 'charts/raftsman'), '--no-hooks', '--set=crds.install=false'];
+    install = execFileSync(await tool('helm'), [...words, image], { encoding: 'utf8' });
+  });
+
+  /** The Deployments of an overlay, whose base has the operator and an application. */
+  async function build(base: object, overlay: object) {
+    const folder = newFolder();
+    mkdirSync(join(folder, 'base'));
+    cpSync(join(root, 'charts/kustomize'), join(folder, 'raftsman'), { recursive: true });
+    writeFileSync(join(folder, 'base/install.yaml'), `${install}\n---\n${JSON.stringify(application)}`);
+    writeFileSync(join(folder, 'base/kustomization.yaml'), JSON.stringify({ resources: ['install.yaml'], ...base }));
+    writeFileSync(join(folder, 'kustomization.yaml'), JSON.stringify({ resources: ['base'], ...overlay }));
+    const built = execFileSync(await tool('kubectl'), ['kustomize', folder], { encoding: 'utf8', stdio: 'pipe' });
+    const objects = parseAllDocuments(built).map((one) => one.toJS());
+    const find = (wanted: string) =>
+      objects.find(({ kind, metadata }) => kind === 'Deployment' && metadata.name === wanted);
+    return { operator: find('raftsman'), shop: find('shop') };
+  }
+
+  async function expectImage(base: object, overlay: object, image: string) {
+    const { metadata, spec } = (await build(base, overlay)).operator.spec.template;
+    const [container] = spec.containers;
+    const { value, valueFrom } = container.env.find((one: { name: string }) => one.name === 'RAFTSMAN_IMAGE');
+    // The API server refuses a variable that has both.
+    expect([value, valueFrom]).toContain(undefined);
+    const [, annotation = ''] = /^metadata\.annotations\['(.*)'\]$/.exec(valueFrom?.fieldRef.fieldPath) ?? [];
+    const env = { RAFTSMAN_IMAGE: value ?? metadata.annotations[annotation] };
+    const { settings } = parseOperatorFlags([], env) as OperatorFlags;
+    expect({ operator: container.image, membersAndJobs: settings.image }).toEqual({
+      operator: image,
+      membersAndJobs: image,
+    });
+  }
+
+  test.each([
+    [{}, `${name}:1.0.0@${released}`],
+    [{ newName: 'mirror.example:5000/raftsman' }, `mirror.example:5000/raftsman:1.0.0@${released}`],
+    [{ newTag: '1.0.1' }, `${name}:1.0.1`],
+    [{ digest: other }, `${name}@${other}`],
+    [{ newName: 'mirror.example/r', newTag: '1.0.1', digest: other }, `mirror.example/r:1.0.1@${other}`],
+  ])('with %j gives members and Jobs the image of the operator', (change, image) =>
+    expectImage({}, { components: ['raftsman'], images: [{ name, ...change }] }, image),
+  );
+
+  const images = [{ name, newTag: '1.0.1' }];
+  test.each([
+    ['above the component', { components: ['../raftsman'] }, { images }],
+    ['below the component', { images }, { components: ['raftsman'] }],
+    ['between two uses of the component', { components: ['../raftsman'], images }, { components: ['raftsman'] }],
+  ])('also counts %s', (_, base, overlay) => expectImage(base, overlay, `${name}:1.0.1`));
+
+  test('changes no variable of an application that looks like an image', async () => {
+    const { shop } = await build({}, { components: ['raftsman'], images: [{ name: 'postgres', newTag: '18' }] });
+    expect(shop).toEqual(application);
+  });
+
+  test('never gives members the image of a container that a base has put before the operator', async () => {
+    const spec = { template: { spec: { containers: [{ name: 'proxy', image: 'proxy:1' }] } } };
+    const patch = JSON.stringify({ ...application, metadata: { name: 'raftsman', namespace: 'default' }, spec });
+    await expect(build({ patches: [{ patch }] }, { components: ['raftsman'] })).rejects.toThrow('containers/0/name');
+  });
+});
 
 test('each field that is called like a name is a reference, or known to be none', () => {
   const others =
