@@ -25,7 +25,7 @@ import type { ClusterObserved } from './cluster-observe.ts';
 import type { Blocked } from './cluster-step.ts';
 import { selectAgreeing } from './members/agreeing-members.ts';
 import { type MemberObserved, type MemberViews, observeMembers } from './members/cluster-members.ts';
-import { holdsDeletedClaim, mayHold } from './members/listed-members.ts';
+import { holdsDeletedClaim, type MemberOnDisk, mayHold, readMemberOnDisk } from './members/listed-members.ts';
 import type { ClusterInput } from './objects/cluster-objects.ts';
 import { type Ownership, ownershipOf } from './objects/cluster-ownership.ts';
 import { bornWith } from './objects/disks.ts';
@@ -37,7 +37,7 @@ export interface ClusterFacts {
   readonly ownership: Ownership;
   /** The member list of a member that knows a leader. Absent while no member does. */
   readonly list?: readonly Member[];
-  /** The members that any member has listed, also one that knows no leader. */
+  /** The members that any member has listed, also one that knows no leader, or that a claim notes as present. */
   readonly heardOf: readonly string[];
   /** How many ordinals have pods while the cluster runs. */
   readonly size: number;
@@ -98,7 +98,7 @@ export function factsOf(observed: ClusterObserved): ClusterFacts {
   return {
     ownership,
     list,
-    heardOf: listHeardOf(cluster, views).map(({ name }) => name),
+    heardOf: listHeardOf(cluster, views, marked).map((ordinal) => `${cluster.metadata.name}-${ordinal}`),
     size,
     members,
     formed,
@@ -208,10 +208,29 @@ export function authority(views: MemberViews, clusterId?: string): MemberStatus 
   return answers.sort((a, b) => b.term - a.term || leads(b) - leads(a) || b.appliedIndex - a.appliedIndex)[0];
 }
 
-const listHeardOf = (cluster: Live<RaftCluster>, views: MemberViews) =>
-  [...views.values()]
+/** The ordinals of the claims that stay, and whose mark fits. */
+const listMarked = (
+  { metadata }: Live<RaftCluster>,
+  disks: SizeInput['disks'],
+  fits: (mark: MemberOnDisk) => boolean,
+) =>
+  disks.flatMap((disk) => {
+    const mark = readMemberOnDisk(disk);
+    if (!mark || !fits(mark) || disk.metadata.deletionTimestamp !== undefined) return [];
+    return ordinalOf(metadata.name, disk.metadata.name, `${DISK}-`) ?? [];
+  });
+
+/** The ordinals of known members. An etcd that starts without a majority may not answer, so the claims count too. */
+const listHeardOf = (cluster: Live<RaftCluster>, views: MemberViews, disks: SizeInput['disks']) => [
+  ...[...views.values()]
     .flatMap(({ status }) => status?.members ?? [])
-    .flatMap((member) => identityOf(cluster, member) ?? []);
+    .flatMap((member) => identityOf(cluster, member)?.ordinal ?? []),
+  ...listMarked(
+    cluster,
+    disks,
+    ({ as, clusterId }) => as === 'in' && clusterId === (cluster.status?.clusterId ?? clusterId),
+  ),
+];
 
 export interface SizeInput {
   readonly cluster: Live<RaftCluster>;
@@ -237,7 +256,10 @@ export function sizeOf({ cluster, formed, list, views, running, disks }: SizeInp
   if (list === undefined) {
     // No member leads. The reason may be that members which the others know of have no pod, whether spec asks for them
     // or not. None of them can be removed until one leads.
-    return Math.max(present, ...listHeardOf(cluster, views).map(({ ordinal }) => ordinal + 1));
+    const heardOf = listHeardOf(cluster, views, disks).map((ordinal) => ordinal + 1);
+    // Spec alone starts no removed member: those that were removed by force could elect a leader of their own.
+    const removed = listMarked(cluster, disks, ({ as }) => as !== 'in').filter((ordinal) => ordinal >= (running || 1));
+    return Math.max(Math.min(present, ...removed), ...heardOf);
   }
   const highest = Math.max(-1, ...list.flatMap((member) => identityOf(cluster, member)?.ordinal ?? []));
   const needed = Math.max(1 + highest, Math.min(present, spec.replicas));

@@ -448,16 +448,16 @@ function marks(
 /** The events of this plan. `report`: set if its status is written. */
 function planEvents(
   observed: ClusterObserved,
-  { start }: ClusterFacts,
+  { start, members }: ClusterFacts,
   { acts }: Decision,
   report: StatusReport | undefined,
   now: Date,
 ): EventInput[] {
   const { cluster, children, pods } = observed;
-  const { metadata, spec, status: before } = cluster;
+  const { metadata, status: before } = cluster;
   const creates = acts && children.statefulSet === undefined && pods.length === 0;
   return [
-    ...(creates ? [createdEvent(spec.replicas, start)] : []),
+    ...(creates ? [createdEvent(members.length, start)] : []),
     ...(report && before?.observedGeneration !== metadata.generation ? engineWarnings(observed) : []),
     ...(report ? [...clusterEvents(before, report), ...reportDeadNodes(cluster, report.status, now)] : []),
   ];

@@ -1,11 +1,12 @@
 import { describe, expect, test } from '@jest/globals';
 import type { RaftClusterStatus } from '../../../../src/api/cluster.ts';
 import { findCondition } from '../../../../src/api/conditions.ts';
-import type { Pod, StatefulSet } from '../../../../src/kube/kinds.ts';
+import { profileOf } from '../../../../src/engines/register.ts';
+import type { ConfigMap, Pod, StatefulSet } from '../../../../src/kube/kinds.ts';
 import type { KubeObject, Live } from '../../../../src/kube/objects.ts';
 import { type ClusterObserved, PARTS } from '../../../../src/operator/clusters/managed/cluster-observe.ts';
 import { planCluster } from '../../../../src/operator/clusters/managed/cluster-plan.ts';
-import { RESTORE_TEMPLATE, TEMPLATE } from '../../../../src/operator/resources/labels.ts';
+import { LINEAGE, MEMBER, RESTORE_TEMPLATE, TEMPLATE } from '../../../../src/operator/resources/labels.ts';
 import {
   clusterOf,
   condition,
@@ -523,6 +524,68 @@ describe('a formed cluster', () => {
     expect(findCondition(observed.cluster.status?.conditions, 'BackedUp')?.status).toBe('Unknown');
     const after = statusOf({ ...observed, policies: [] });
     expect(after?.conditions?.map(({ type }) => type)).not.toContain('BackedUp');
+  });
+});
+
+describe('an etcd on kept disks, while no member answers', () => {
+  const engine = { type: 'Etcd' };
+  const claim = (ordinal: number, mark = `cafe/${ordinal}a`, more: object = {}) => {
+    const { annotations } = diskOf('c', ordinal, token, true).metadata;
+    return diskOf('c', ordinal, token, true, { annotations: { ...annotations, [MEMBER]: mark, ...more } });
+  };
+  const left = (ordinal: number) => claim(ordinal, `cafe/${ordinal}a left`);
+  const apart = (ordinal: number) => claim(ordinal, `cafe apart/${ordinal}a`);
+  const three = [claim(0), claim(1), claim(2)];
+
+  function expectPods(observed: ClusterObserved, pods: number, size = pods) {
+    const { actions } = planCluster(observed, now);
+    const objectOf = (part: string) =>
+      actions.flatMap((action) => (action.kind === 'apply' && action.part === part ? [action.object] : []))[0];
+    expect(objectOf('statefulSet')).toMatchObject({
+      spec: { replicas: pods, persistentVolumeClaimRetentionPolicy: { whenScaled: 'Retain' } },
+    });
+    expect(profileOf('Etcd').readConfig((objectOf('config') as ConfigMap).data ?? {})).toMatchObject({
+      formed: true,
+      members: Array.from({ length: size }, (_, ordinal) => `c-${ordinal}`),
+    });
+    expect(statusOf(observed)?.size).toBe(size);
+  }
+
+  test.each([
+    ['all members, with fewer replicas', 1, three, 3, 3],
+    ['all members, with more replicas', 5, three, 5, 5],
+    ['no member with 0 replicas, and knows how many to wake', 0, three, 0, 3],
+    ['a member above a lost claim', 1, [claim(0), claim(2)], 3, 3],
+    ['a member above a removed one', 2, [claim(0), left(1), claim(2)], 3, 3],
+    ['a pod for a lost claim that spec asks for', 3, [claim(0)], 3, 3],
+    ['no removed member, with fewer replicas', 1, [...three, left(3), left(4)], 3, 3],
+    ['no removed member, with more replicas', 5, [claim(0), left(1), left(2)], 1, 1],
+    ['no members that were removed by force, which could elect a leader', 3, [claim(0), apart(1), apart(2)], 1, 1],
+    ['no member of data that were replaced', 1, [claim(0, 'beef/0a', { [LINEAGE]: '2' }), claim(1), claim(2)], 1, 1],
+  ])('starts %s', (_, replicas, disks, pods, size) => {
+    const storage = { retention: { whenScaled: 'Delete' } };
+    expectPods(look({ spec: { engine, replicas, storage }, disks }), pods, size);
+  });
+
+  test('starts no removed member after it has waited with the size of its spec', () =>
+    expectPods(look({ spec: { engine }, status: { size: 3 }, disks: [claim(0), left(1), left(2)] }), 1));
+
+  test('tells how many members it starts', () => {
+    const told = eventsOf(look({ spec: { engine, replicas: 1 }, disks: three }));
+    expect(JSON.stringify(told)).toContain('creating 3 members');
+  });
+
+  test.each([
+    ['gets the missing members', three, 3],
+    ['gets no pod for the disk of another cluster', [claim(0), claim(1, 'beef/1a')], 1],
+    [
+      'gets no pod for a claim that is being deleted',
+      [claim(0), diskOf('c', 1, token, true, { deletionTimestamp: '2026-11-22T00:00:00Z' })],
+      1,
+    ],
+  ])('with one pod, %s', (_, disks, pods) => {
+    const status = { ...formedStatus, clusterId: 'cafe', size: 1 };
+    expectPods(running({ spec: { engine, replicas: 1 }, status, disks, pods: [], views: new Map() }), pods);
   });
 });
 

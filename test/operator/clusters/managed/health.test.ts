@@ -164,7 +164,8 @@ test.each([
 
 test('a cluster of one without a snapshot is advised neither to recover nor to restore', () => {
   const status = { ...formedStatus, size: 1, conditions: [condition('Available', 'True', 'QuorumServes')] };
-  const { health, quorumLoss } = statusOf(running({ spec: { replicas: 1 }, status, pods: [], views: new Map() }))!;
+  const observed = running({ spec: { replicas: 1 }, status, pods: [], views: new Map() });
+  const { health, quorumLoss } = statusOf({ ...observed, disks: observed.disks.slice(0, 1) })!;
   expect(health).toMatchObject({ summary: 'Its only member is down', command: 'kubectl raftsman logs c -n default' });
   expect(quorumLoss?.message).toMatch(/c-0 does not answer. Bring it back. The cluster has no good RaftSnapshot$/);
 });
