@@ -173,7 +173,7 @@ const refused: [string, Case, string][] = [
   ['an unknown --cluster', at(makeConfig(), { flags: '--cluster=demo' }), 'has no cluster demo'],
   ['a context whose user is missing', at({ ...makeConfig(), users: [] }), 'has no user u'],
   ['a name twice', at({ ...makeConfig(), users: [...makeConfig().users, ...makeConfig().users] }), 'the name u twice'],
-  ['broken YAML', at('users: [{token: hunter2'), 'at line 1'],
+  ['broken YAML', at('users: [{token: hunter2'), 'is not YAML: line 1'],
   ['a field of another type', withUser({ token: 't', as: 'a', 'as-groups': 'admins' }), 'users.0.user.as-groups must be array'],
   ['groups without a user', withUser({ token: 't', 'as-groups': ['a'] }), 'add --as'],
   ['a missing tokenFile', withUser({ tokenFile: 'absent' }), '.kube/absent cannot be read (ENOENT)'],
