@@ -11,10 +11,17 @@ export const maxPolicyName = 43;
 
 /**
  * Five fields or a descriptor, checked loosely: the API server refuses a text that cannot be a schedule, with a
- * message. The controller checks whether each number is in range (`Ready=False`, reason `InvalidSchedule`).
+ * message. The controller checks the rest, such as the names of months (`Ready=False`, reason `InvalidSchedule`).
  */
 const field = '[0-9A-Za-z*?][0-9A-Za-z*?,/-]*';
 const schedulePattern = `^\\\\s*(${field}(\\\\s+${field}){4}|@(yearly|annually|monthly|weekly|daily|midnight|hourly))\\\\s*$`;
+
+/** For each of the five fields, the numbers below 100 that it does not take. */
+const outOfRange = ['[6-9]\\d', '2[4-9]|[3-9]\\d', '0|3[2-9]|[4-9]\\d', '0|1[3-9]|[2-9]\\d', '[89]|[1-9]\\d'];
+/** A step follows a slash, and may be any number. */
+const fieldsWith = (numbers: string, at: number) =>
+  `(\\S+\\s+){${at}}(\\S*[,-])?0*(${numbers}|[1-9]\\d\\d+)([,/-]\\S*)?(\\s+\\S+){${4 - at}}`;
+const outOfRangePattern = `^\\s*(${outOfRange.map(fieldsWith).join('|')})\\s*$`;
 
 /**
  * `what`: the beginning of the description, such as `When snapshots are taken`. `at`: where the fields are, such as
@@ -34,6 +41,12 @@ export const cronFields = (what: string, at: string, zoneAt = at) => ({
       {
         rule: `self.contains('TZ=') || self.matches('${schedulePattern}')`,
         message: `${at}.schedule must be five cron fields (minute, hour, day of month, month, day of week), such as "30 2 * * *", or one of @hourly, @daily, @midnight, @weekly, @monthly, @yearly, @annually`,
+      },
+      {
+        // Earlier releases have stored such schedules, and their objects must still take other changes.
+        rule: `oldSelf.orValue('') == self || !self.matches(r'${outOfRangePattern}')`,
+        optionalOldSelf: true,
+        message: `${at}.schedule has a number out of range: write minute (0-59), hour (0-23), day of month (1-31), month (1-12), day of week (0-7)`,
       },
     ),
   }),
@@ -75,6 +88,8 @@ export const scheduleSpec = (run: string) => ({
 export const scheduleStatus = (run: string, kind: string) => ({
   observedGeneration: Type.Optional(count('The metadata.generation that this status describes.')),
   conditions,
+  schedule: Type.Optional(text('The schedule and time zone that the operator last saw in spec.', 256)),
+  scheduleEditTime: Type.Optional(time('When the operator saw their last edit. No earlier time is made up for.')),
   lastScheduleTime: Type.Optional(time(`The scheduled time of the last ${run} that was started.`)),
   nextScheduleTime: Type.Optional(time(`The time when the next ${run} is due.`)),
   lastSuccessfulTime: Type.Optional(time(`The time when the last successful ${run} was complete.`)),

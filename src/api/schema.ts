@@ -13,6 +13,8 @@ import { maxObjectName, objectNamePattern } from './names.ts';
 export interface Rule {
   readonly rule: string;
   readonly message: string;
+  /** The rule also applies to a new value, for which `oldSelf` is empty. */
+  readonly optionalOldSelf?: true;
   /** Path of the field at fault, relative to the schema that holds the rule, such as `.name`. */
   readonly fieldPath?: string;
   readonly reason?: 'FieldValueInvalid' | 'FieldValueForbidden' | 'FieldValueRequired';

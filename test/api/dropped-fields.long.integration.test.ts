@@ -146,3 +146,24 @@ describe.each([
     expect(await read()).toBeUndefined();
   });
 });
+
+test('a stored schedule with a number out of range takes other changes, but no other such schedule', async () => {
+  const policies = typeOf(raftSnapshotPolicy);
+  const metadata = { name: 'out-of-range', namespace };
+  const spec = { clusterName: 'c', storeName: 's', schedule: '2 30 * * *' };
+  await install('older');
+  await server.client.create<Stored>(policies, {
+    apiVersion: 'raftsman.dev/v1alpha1',
+    kind: 'RaftSnapshotPolicy',
+    metadata,
+    spec,
+  });
+  await install('newer');
+  const change = (spec: object) => server.client.patch(policies, metadata, { spec } as never);
+  await change({ suspend: true });
+  await server.client.patch(policies, metadata, { status: { observedGeneration: 1 } } as never, {
+    subresource: 'status',
+  });
+  await expect(change({ schedule: '2 32 * * *' })).rejects.toThrow('spec.schedule has a number out of range');
+  expect((await change({ schedule: '30 2 * * *' })).spec).toMatchObject({ schedule: '30 2 * * *', suspend: true });
+});

@@ -13,6 +13,8 @@ export interface Situation {
   readonly createdAt: Date;
   /** The scheduled time of the last run that was started. */
   readonly lastScheduleTime?: Date | undefined;
+  /** When the schedule was last edited: its earlier times were never due. */
+  readonly editedAt?: Date | undefined;
   readonly suspend: boolean;
   /** How late a run may start, in seconds. Default: no limit. */
   readonly startingDeadlineSeconds?: number | undefined;
@@ -67,7 +69,7 @@ export function decide({ delayMs = 0, ...situation }: Situation): Decision {
 function decideAt(situation: Situation): Decision {
   const { schedule, now, createdAt, lastScheduleTime, startingDeadlineSeconds, policyName, active } = situation;
   if (situation.suspend) return { kind: 'suspended' };
-  const since = lastScheduleTime ?? createdAt;
+  const since = new Date(Math.max((lastScheduleTime ?? createdAt).getTime(), situation.editedAt?.getTime() ?? 0));
   // A clock that was set back must not make an old time due again.
   const next = nextAfter(schedule, new Date(Math.max(since.getTime(), now.getTime())));
   const scheduled = latestDue(schedule, since, now);

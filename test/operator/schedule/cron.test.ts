@@ -1,4 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
+import { cronFields } from '../../../src/api/scheduled.ts';
 import { parseSchedule, ScheduleError } from '../../../src/operator/schedule/index.ts';
 import { golden } from './golden.ts';
 
@@ -73,4 +74,23 @@ describe('a time zone', () => {
       expect(refusal('@daily', zone)?.message).toContain(`timeZone ${JSON.stringify(zone)}`);
     },
   );
+});
+
+test('the API server refuses exactly the numbers that the operator does', () => {
+  const pattern = /matches\(r'(.*?)'\)/.exec(JSON.stringify(cronFields('When', 'spec').schedule))![1];
+  const outOfRange = new RegExp(JSON.parse(`"${pattern}"`));
+  const forms = (n: number) => [
+    `${n}`,
+    `0${n}`,
+    `1,${n}`,
+    `${n},1`,
+    `${n}-${n}`,
+    `${n}/2`,
+    `*/${n + 1}`,
+    `1-5/${n + 1}`,
+  ];
+  const schedules = [0, 1, 2, 3, 4].flatMap((at) =>
+    Array.from({ length: 120 }, (_, n) => forms(n).map((form) => Array(5).fill('*').with(at, form).join(' '))).flat(),
+  );
+  expect(schedules.filter((schedule) => outOfRange.test(schedule) !== (refusal(schedule) !== undefined))).toEqual([]);
 });

@@ -7,7 +7,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "53"
+    raftsman.dev/extent: "55"
 spec:
   group: raftsman.dev
   names:
@@ -138,6 +138,11 @@ spec:
                         self.matches('^\\s*([0-9A-Za-z*?][0-9A-Za-z*?,/-]*(\\s+[0-9A-Za-z*?][0-9A-Za-z*?,/-]*){4}|@(yearly|annually|monthly|weekly|daily|midnight|hourly))\\s*$')
                       message: spec.schedule must be five cron fields (minute, hour, day of month, month, day of week), such as "30 2 * * *",
                         or one of @hourly, @daily, @midnight, @weekly, @monthly, @yearly, @annually
+                    - rule: oldSelf.orValue('') == self ||
+                        !self.matches(r'^\s*((\S+\s+){0}(\S*[,-])?0*([6-9]\d|[1-9]\d\d+)([,/-]\S*)?(\s+\S+){4}|(\S+\s+){1}(\S*[,-])?0*(2[4-9]|[3-9]\d|[1-9]\d\d+)([,/-]\S*)?(\s+\S+){3}|(\S+\s+){2}(\S*[,-])?0*(0|3[2-9]|[4-9]\d|[1-9]\d\d+)([,/-]\S*)?(\s+\S+){2}|(\S+\s+){3}(\S*[,-])?0*(0|1[3-9]|[2-9]\d|[1-9]\d\d+)([,/-]\S*)?(\s+\S+){1}|(\S+\s+){4}(\S*[,-])?0*([89]|[1-9]\d|[1-9]\d\d+)([,/-]\S*)?(\s+\S+){0})\s*$')
+                      optionalOldSelf: true
+                      message: "spec.schedule has a number out of range: write minute (0-59), hour (0-23), day of month (1-31), month (1-12),
+                        day of week (0-7)"
                 timeZone:
                   description: "The time zone of the schedule, as an IANA name such as Europe/Berlin. Default: Etc/UTC."
                   type: string
@@ -308,6 +313,14 @@ spec:
                         description: "The reason for the status, for people: what is wrong, and what to do about it."
                         type: string
                         maxLength: 32768
+                schedule:
+                  description: The schedule and time zone that the operator last saw in spec.
+                  type: string
+                  maxLength: 256
+                scheduleEditTime:
+                  description: When the operator saw their last edit. No earlier time is made up for.
+                  type: string
+                  format: date-time
                 lastScheduleTime:
                   description: The scheduled time of the last compaction that was started.
                   type: string

@@ -62,6 +62,7 @@ export function planPolicy<P extends ScheduledPolicy, R extends ScheduledRun>(
       { kind, observed, now, last, steps: [{ status: { retention: undefined } }] },
       observed.obstacle,
     );
+  const edit = noteEdit(policy, now);
   /** `coming`: the schedule of further runs, if any follow. */
   const look = (coming?: Schedule): PolicyView<P, R> => {
     const retired = retire(kind, { ...observed, full: coming !== undefined && observed.full }, coming, now);
@@ -71,7 +72,7 @@ export function planPolicy<P extends ScheduledPolicy, R extends ScheduledRun>(
       observed,
       now,
       last,
-      steps: [{ actions }, retired, ...(kind.steps?.(observed, expired, now) ?? [])],
+      steps: [{ actions, status: edit }, retired, ...(kind.steps?.(observed, expired, now) ?? [])],
     };
   };
   const schedule = readSchedule(policy);
@@ -86,6 +87,7 @@ export function planPolicy<P extends ScheduledPolicy, R extends ScheduledRun>(
     delayMs,
     createdAt: new Date(metadata.creationTimestamp),
     lastScheduleTime: last === undefined ? undefined : new Date(last),
+    editedAt: edit.scheduleEditTime === undefined ? undefined : new Date(edit.scheduleEditTime),
     suspend: spec.suspend,
     startingDeadlineSeconds: spec.startingDeadlineSeconds,
     concurrencyPolicy: spec.concurrencyPolicy,
@@ -131,6 +133,14 @@ function withExtraRun<P extends ScheduledPolicy, R extends ScheduledRun>(
 function lastOf({ status }: ScheduledPolicy, now: Date): string | undefined {
   const last = status?.lastScheduleTime;
   return last !== undefined && isAhead(new Date(last), now) ? timestamp(now) : last;
+}
+
+/** Without this record, a time of the new schedule that has passed today would count as missed, and run at once. */
+function noteEdit({ spec, status }: ScheduledPolicy, now: Date) {
+  const schedule = `${spec.schedule} ${spec.timeZone}`;
+  const { schedule: seen = schedule, scheduleEditTime: time } = status ?? {};
+  const isNew = seen !== schedule || (time !== undefined && isAhead(new Date(time), now));
+  return { schedule, scheduleEditTime: isNew ? timestamp(now) : time };
 }
 
 function readSchedule({ spec }: ScheduledPolicy): Schedule | ScheduleError {

@@ -78,6 +78,26 @@ describe('when snapshots are due', () => {
     });
   });
 
+  test.each([
+    ['schedule', { schedule: '5 2,3 * * *' }, '03:05:00'],
+    ['time zone', { schedule: '5 3,4 * * *', timeZone: 'Europe/Berlin' }, '03:05:00'],
+  ])('an edited %s counts from the edit, not from the last snapshot', (_, edited, next) => {
+    const before = statusOf(look({ schedule: '5 3,4 * * *' }), at('02:03:00'))!;
+    expect(created(look(edited, before), at('02:30:00'))).toEqual([]);
+    const after = statusOf(look(edited, before), at('02:30:00'))!;
+    expect(after).toMatchObject({ ...ran('02:00:00'), nextScheduleTime: timestamp(at(next)) });
+    expect(created(look(edited, after), at('02:59:00'))).toEqual([]);
+    // A time after the edit is made up for as any other.
+    expect(created(look(edited, after), at('03:50:00'))).toEqual([nameOf(next)]);
+  });
+
+  test('an edit by a clock that was ahead does not stop the schedule', () => {
+    const before = statusOf(look({ schedule: '@daily' }), at('02:03:00'))!;
+    const edited = statusOf(look({}, before), new Date('2031-01-01T00:00:01Z'))!;
+    const corrected = statusOf(look({}, edited), at('02:04:00'))!;
+    expect(created(look({}, corrected), at('02:10:04'))).toEqual([nameOf('02:10:00')]);
+  });
+
   test('a snapshot has no owner, so deleting the policy deletes no backup', () => {
     const { actions } = plan(look(), at('02:10:04'));
     expect(JSON.stringify(actions)).not.toContain('ownerReferences');

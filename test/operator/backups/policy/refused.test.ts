@@ -97,8 +97,8 @@ test('a refused run is reported once, and tried again from time to time', async 
 });
 
 test('the longer it is refused, the less often it is tried, also after a restart of the operator', async () => {
-  await look('02:10:00');
   policy = { ...policy, spec: { ...policy.spec, schedule: '10 2 * * *' } };
+  await look('02:10:00');
   expect(await look('02:12:00')).toEqual({ requeueAfterMs: 120_000 });
   reconcile = startOperator();
   expect(await look('02:15:00')).toEqual({ requeueAfterMs: 300_000 });
