@@ -11,7 +11,7 @@ import type { JobManifest, ManifestOf, NetworkPolicySpec } from '../../kube/shap
 import { clientUrl } from '../resources/clients/client-urls.ts';
 import { addressesOf } from '../resources/external-members/external-members.ts';
 import { jobManifest, memberCredentials } from '../resources/jobs/job-manifest.ts';
-import { CHANGES, followerLabels, objectLabels, operatorPeer } from '../resources/labels.ts';
+import { CHANGES, followerLabels, NEXT_RESOURCES, objectLabels, operatorPeer } from '../resources/labels.ts';
 import { avoidOddMembers } from '../resources/members/odd-members.ts';
 import { memberHost, memberNames } from '../resources/names.ts';
 import { mergeInherited, withInherited } from '../resources/pods/inheritance.ts';
@@ -109,7 +109,7 @@ export function makeFollowJob(
     }),
     settings,
   });
-  const hash = hashOf([store.metadata.uid, spec]);
+  const hash = hashOf([store.metadata.uid, spec, metadata.annotations?.[NEXT_RESOURCES]]);
   const attempts = observed.jobs
     .filter((job) => job.metadata.name === nameJob(storeName, hash, readAttempt(job)))
     .map((job) => readAttempt(job) + Number(renewal.due.includes(job)));

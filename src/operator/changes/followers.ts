@@ -2,7 +2,7 @@
 import type { ClusterReport } from '../../archives/contract/follow-report.ts';
 import type { Job } from '../../kube/kinds.ts';
 import { controllerOf, type Live, type Manifest } from '../../kube/objects.ts';
-import { readJob, runningPods } from '../resources/jobs/job-state.ts';
+import { type NextTry, readJob, runningPods } from '../resources/jobs/job-state.ts';
 import { describeSilentNode } from '../resources/pods/dead-node.ts';
 import { obstacleOf, podEnded } from '../resources/pods/pods.ts';
 import { isMisplaced } from '../resources/scheduling/refused-pods.ts';
@@ -33,6 +33,8 @@ export interface Follower {
   readonly obstacle?: string | undefined;
   /** Its pod cannot get its claim on the node that it is meant for. */
   readonly isMisplaced?: boolean;
+  /** See `JobState`. */
+  readonly nextTry?: NextTry | undefined;
   /** Why a silent pod's last poll failed. */
   readonly silence?: string;
   /** Set with its cure if a silent pod's node does not answer either. */
@@ -66,6 +68,7 @@ function readFollower({ pods, answers, refusedPods }: ChangesObserved, job: Live
   const [pod] = runningPods({ jobs: [job], pods: live }, now);
   if (pod === undefined || blocked !== undefined) {
     const state = readJob(job, pods, now, refusedPods);
+    if (state.kind === 'starting' && state.nextTry) return { ...without, stage: 'podless', nextTry: state.nextTry };
     const [refusal] = [...live, job].flatMap(({ metadata }) => refusedPods?.[metadata.uid] ?? []);
     const reason = state.kind === 'failed' ? state.message : refusal;
     return {
@@ -111,7 +114,7 @@ export function planJobs(
   }
   return [
     ...deleted.map(({ job: { metadata } }) => ({ kind: 'deleteJob', name: metadata.name, uid: metadata.uid }) as const),
-    ...(wanted && isMissing ? [{ kind: 'createJob', job: wanted } as const] : []),
+    ...(wanted && isMissing ? [{ kind: 'createJob', job: wanted } as const] : (current?.nextTry ?? [])),
   ];
 }
 

@@ -17,6 +17,8 @@ interface Silence {
   readonly message: string;
   /** Its credentials may not list, so waiting does not help. */
   readonly isDenied?: boolean;
+  /** Kubernetes refuses the Job that would list it, or its pod. */
+  readonly isRefused?: boolean;
   /** It has had its time to answer. */
   readonly isOverdue?: boolean;
 }

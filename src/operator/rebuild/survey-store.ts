@@ -11,7 +11,7 @@ import type { JobManifest } from '../../kube/shapes.ts';
 import { automaticName } from '../resources/backups/first-data.ts';
 import { usesWithKey } from '../resources/backups/restorable.ts';
 import { type JobInput, jobManifest } from '../resources/jobs/job-manifest.ts';
-import { type JobAction, readJob, remedy } from '../resources/jobs/job-state.ts';
+import { type JobAction, readJob, remedy, withCure } from '../resources/jobs/job-state.ts';
 import { TEMPLATE } from '../resources/labels.ts';
 import { jobNames } from '../resources/names.ts';
 import type { RefusedPods } from '../resources/scheduling/refused-pods.ts';
@@ -49,7 +49,7 @@ export interface Survey extends StoreAnswer, Pick<SurveyedStore, 'store'> {
 }
 
 export function surveyStore(surveyor: Surveyor, surveyed: SurveyedStore, now: Date): Survey {
-  const { cluster, backups, snapshots } = surveyor;
+  const { cluster, backups, snapshots, refused } = surveyor;
   const usable = storeFor('read', surveyed.store, { ...cluster.metadata, name: surveyed.name });
   if (usable.reason) {
     const isOverdue = now.getTime() - findUnusableSince(surveyed, now) >= PATIENCE_MS;
@@ -58,10 +58,12 @@ export function surveyStore(surveyor: Surveyor, surveyed: SurveyedStore, now: Da
   const wanted = surveyJob(surveyor, usable.store);
   const job = backups.jobs.find(({ metadata }) => metadata.name === wanted.metadata.name);
   const { found, obstacle, actions } = followJob(surveyor, wanted, job, findRetryMs(cluster, surveyed), now);
-  const message = findContradiction(snapshots, surveyed, found) ?? obstacle;
+  const refusal = job || refused === undefined ? undefined : withCure(refused, surveyed.name);
+  const message = findContradiction(snapshots, surveyed, found) ?? refusal ?? obstacle;
   if (message === undefined) return { ...surveyed, actions, job, ...toAnswer(found) };
   const isOverdue = now.getTime() - (job ? createdAt(job) : surveyed.namedAt) >= PATIENCE_MS;
-  return { ...surveyed, actions, job, silence: { reason: 'StoreNotListed', message, isOverdue } };
+  const isRefused = (job ? surveyor.refusedPods?.[job.metadata.uid] : refused) !== undefined;
+  return { ...surveyed, actions, job, silence: { reason: 'StoreNotListed', message, isOverdue, isRefused } };
 }
 
 /** A list can end early, and a store that may not list can still have an archive that the operator knows of. */
@@ -110,7 +112,7 @@ function followJob(
   retryMs: number,
   now: Date,
 ): Progress {
-  if (!job) return { actions: [{ kind: 'createJob', job: wanted }], obstacle: surveyor.refused };
+  if (!job) return { actions: [{ kind: 'createJob', job: wanted }] };
   const again = { actions: removeJobs([job]) };
   const isOutdated = job.metadata.annotations?.[TEMPLATE] !== wanted.metadata.annotations?.[TEMPLATE];
   if (isOutdated || job.metadata.deletionTimestamp !== undefined) return again;

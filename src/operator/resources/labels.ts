@@ -129,6 +129,8 @@ export const lineageOn = ({ annotations }: Pick<KubeObject['metadata'], 'annotat
   Number(annotations?.[LINEAGE] ?? 1);
 /** On member pods and Jobs: a hash of what they run. A pod whose hash differs from the StatefulSet's is out of date. */
 export const TEMPLATE = 'raftsman.dev/runs';
+/** On Jobs: the resources to try if Kubernetes refuses the present ones, as a list in JSON. */
+export const NEXT_RESOURCES = 'raftsman.dev/next-resources';
 /** On member pods and the cluster's ConfigMap: a hash of what the spec asks of members. */
 export const MEMBER_SETTINGS = 'raftsman.dev/asked';
 /** Set by users on a RaftCluster, and copied to member pods: whenever the value changes, all members restart. */

@@ -96,19 +96,20 @@ test.each<[string, Answers, string]>([
   expect(rebuild.status?.health?.state).toBe('NeedsYou');
   // `kubectl get` shows this one without any explanation.
   expect(rebuild.status?.health?.command).not.toBe(START_EMPTY);
-  expect(findCondition(rebuild.status?.conditions, 'Ready')?.message).toContain(START_EMPTY);
-  expect(readScreen(150)).toContain(START_EMPTY);
+  // A silent store may have the data, so its only cure is the repair.
+  for (const words of [findCondition(rebuild.status?.conditions, 'Ready')!.message, readScreen(150)])
+    expect(words.includes(START_EMPTY)).toBe(!expected.startsWith('StoreNot'));
   rebuild.annotations = acceptAll;
   expect([await outcome(151), rebuild.status?.autoRestore]).toEqual(['empty', undefined]);
 });
 
-test('check leads from its words to the choices for a silent store', async () => {
+test('check leads from its words to the repair of a silent store', async () => {
   const { rebuild, settle } = begin({ s: 'absent' });
   await settle(0);
   await settle(150);
   const related = { runs: [], policies: [], stores: rebuild.stores };
   const details = clusterDetails(rebuild.observe().cluster, related, after(150).getTime());
-  expect(checkHealth({ details }, {})?.advice).toContain(`Your choices: To start empty: ${START_EMPTY}. To list`);
+  expect(checkHealth({ details }, {})?.advice).toContain('names it. To list the stores:');
 });
 
 test.each(['absent', 'not ready', 'fails'] as const)(

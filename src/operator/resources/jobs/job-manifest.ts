@@ -34,13 +34,22 @@ import type {
   VolumeProjection,
 } from '../../../kube/shapes.ts';
 import { hashOf } from '../../runtime/manifests.ts';
-import { type Component, type Labels, NOT_BACKED_UP, objectLabels, podLabels, STORE, TEMPLATE } from '../labels.ts';
+import {
+  type Component,
+  type Labels,
+  NEXT_RESOURCES,
+  NOT_BACKED_UP,
+  objectLabels,
+  podLabels,
+  STORE,
+  TEMPLATE,
+} from '../labels.ts';
 import { ASIDE_VOLUME } from '../names.ts';
 import { listBulkVariables } from '../pods/bulk-variables.ts';
 import { withNamespaceGuard } from '../pods/guarded-container.ts';
 import { mergeInherited, withInherited } from '../pods/inheritance.ts';
 import { podFields, withTemplateSettings } from '../pods/pod-fields.ts';
-import { jobResources } from '../pods/pod-resources.ts';
+import { jobResources, listNextResources } from '../pods/pod-resources.ts';
 import { jobPods, memberPods } from '../pods/pod-template-merge.ts';
 import { JOB_CONTAINER } from '../pods/pods.ts';
 import { containerSecurityContext, type PodSettings } from '../pods/restricted.ts';
@@ -164,7 +173,9 @@ export function jobManifest(input: JobInput): JobManifest {
   const unseals = server?.unsealSecretName !== undefined;
   const { deadlineSeconds } = jobVerbs[verb];
   const access = describeAccess(input, several);
-  const resources = jobResources(server?.resources ?? template.resources, members, input.isUrgent);
+  const given = server?.resources ?? template.resources;
+  const resources = jobResources(given, members, input.isUrgent);
+  const next = listNextResources(given, findMemberPods(input));
   const container = withTemplateSettings<Container>(
     {
       name: JOB_CONTAINER,
@@ -238,7 +249,8 @@ export function jobManifest(input: JobInput): JobManifest {
     // The hash leaves out the arguments: Kubernetes accepts, schedules and starts a pod whatever they are.
     annotations: {
       ...(storeName === undefined ? {} : { [STORE]: storeName }),
-      [TEMPLATE]: hashOf({ metadata, pod }),
+      [NEXT_RESOURCES]: JSON.stringify(next),
+      [TEMPLATE]: hashOf({ metadata, pod, next }),
     },
     ownerReferences: [input.owner],
   };
@@ -255,6 +267,10 @@ export function jobManifest(input: JobInput): JobManifest {
     },
   };
 }
+
+/** Undefined unless Raftsman runs the members. */
+const findMemberPods = ({ settings, worksFor }: JobInput): PodTemplate | undefined =>
+  worksFor && !('external' in worksFor) ? memberPods(settings, worksFor) : undefined;
 
 /** What the pod needs to reach its stores. */
 function describeAccess({ verb, args, store }: JobInput, several: Stores | undefined) {

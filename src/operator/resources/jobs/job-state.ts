@@ -18,6 +18,7 @@ import { formatSteps, isAttachedElsewhere, releaseVolumeSteps } from '../pods/de
 import { adviseMarks, demandsMarks } from '../pods/inheritance.ts';
 import { findOwn, JOB_CONTAINER, obstacleOf, podEnded } from '../pods/pods.ts';
 import type { PodSettings } from '../pods/restricted.ts';
+import { concernsResources, makeNextTry } from '../scheduling/next-try.ts';
 import { isMisplaced, type RefusedPods } from '../scheduling/refused-pods.ts';
 
 /** Exit statuses that say that another try is pointless: a corrupt archive stays corrupt. */
@@ -54,6 +55,8 @@ export type JobState =
       readonly isMisplaced?: true;
       /** Only its sidecars keep this pod alive. Kubernetes waits for its end before it tries again. */
       readonly idle?: Live<Pod>;
+      /** Kubernetes refuses its resources. These actions replace it with a Job that has others. */
+      readonly nextTry?: NextTry;
     }
   | { readonly kind: 'running' }
   /** The Job has ended, but the last status of its pod has not arrived yet. */
@@ -113,6 +116,8 @@ export function readJob(
   if ((failed && !isStopping) || isLastTry(job, last, stages.at(-1))) return failureOf(failed);
   if (stages.includes('running')) return { kind: 'running' };
   if (last && stages.at(-1) === 'cutOff') return { kind: 'starting', obstacle: silenceOf(last), isCutOff: true };
+  const next = job.metadata.deletionTimestamp ? undefined : makeNextTry(job, refusedPods[job.metadata.uid]);
+  if (next) return { kind: 'starting', nextTry: [removalOf(job), { kind: 'createJob', job: next }] };
   const obstacle = obstacleOfJob();
   if (obstacle !== undefined) {
     const store = job.metadata.annotations?.[STORE];
@@ -228,7 +233,10 @@ export function withCure(refusal: string, store: string): string {
   if (isAttachedElsewhere(refusal)) return `${refusal}. ${formatSteps(...releaseVolumeSteps)}`;
   if (CLAIM_IN_USE.test(refusal))
     return `${refusal}. It starts when the pod that has the claim of RaftSnapshotStore "${store}" has ended. "kubectl describe pvc" names that pod under "Used By"`;
-  const cure = demandsMarks(refusal) ? adviseMarks() : 'If its pod needs other settings, change spec.podTemplate';
+  const change = concernsResources(refusal)
+    ? 'Put what the namespace admits into spec.podTemplate.resources'
+    : 'If its pod needs other settings, change spec.podTemplate';
+  const cure = demandsMarks(refusal) ? adviseMarks() : change;
   return `${refusal}. ${cure} of RaftSnapshotStore "${store}": the operator then creates another Job at once`;
 }
 
@@ -294,13 +302,19 @@ export type JobAction =
   /** The result is recorded: the Job and its log may be deleted after this time. */
   | ExpireJob;
 
+export type NextTry = readonly Extract<JobAction, { kind: 'deleteJob' | 'createJob' }>[];
+
+const removalOf = ({ metadata: { name, uid } }: Live<Job>) => ({ kind: 'deleteJob', name, uid }) as const;
+
 /**
  * What helps a Job that is stuck. `wanted`: the Job as it would be created today, if it can be. A Job that is at work
  * is left alone, whatever has changed since.
  */
-export function remedy({ metadata }: Live<Job>, state: JobState, wanted: Manifest | undefined): readonly JobAction[] {
+export function remedy(job: Live<Job>, state: JobState, wanted: Manifest | undefined): readonly JobAction[] {
+  const { metadata } = job;
   if (state.kind !== 'starting' || metadata.deletionTimestamp !== undefined) return [];
-  const removal = { kind: 'deleteJob', name: metadata.name, uid: metadata.uid } as const;
+  if (state.nextTry) return state.nextTry;
+  const removal = removalOf(job);
   const isOutdated = wanted && wanted.metadata.annotations?.[TEMPLATE] !== metadata.annotations?.[TEMPLATE];
   const needsOtherNode = state.isCutOff ?? state.isMisplaced;
   if (wanted && (isOutdated || needsOtherNode)) return [removal, { kind: 'createJob', job: wanted }];

@@ -3,7 +3,9 @@
  * pod if one of its containers has none.
  */
 import type { PodTemplate } from '../../../api/pod.ts';
+import { memberResources } from '../../../engines/member-containers.ts';
 import { quantity } from '../../../kube/quantity.ts';
+import { mergePodTemplates } from './pod-template-merge.ts';
 
 type Resources = NonNullable<PodTemplate['resources']>;
 type Amounts = NonNullable<Resources['limits']>;
@@ -36,6 +38,17 @@ export function jobResources(
     requests: { cpu: smaller(requested, cpu), memory: smaller('128Mi', memory), ...requests },
     limits: { ...limits, ...(cpu === undefined ? {} : { cpu }), memory },
   };
+}
+
+/**
+ * What a Job tries if Kubernetes refuses its default resources: those of the members, under what a user has `given`.
+ * Without members, it ends with none. That comes last, since a LimitRange may then reserve its whole maximum.
+ */
+export function listNextResources(given: Resources | undefined, members: PodTemplate | undefined): Resources[] {
+  const usual = (members && initResources(members)) ?? memberResources;
+  return [usual, ...(members ? [] : [{}])].map(
+    (resources) => mergePodTemplates({ resources }, { resources: given }).resources ?? {},
+  );
 }
 
 /**

@@ -5,6 +5,8 @@
 import { type Job, jobs, type Pod, persistentVolumeClaims, pods } from '../../../kube/kinds.ts';
 import { keyOf, type Live, type Manifest } from '../../../kube/objects.ts';
 import type { PodSpec } from '../../../kube/shapes.ts';
+import { messageOf } from '../../runtime/event-words.ts';
+import { isApiRefusal } from '../../runtime/refusals.ts';
 import { createOnce } from '../../runtime/writes.ts';
 import type { Dependencies } from '../dependencies.ts';
 import { ARCHIVE_SERVER, CLAIM_NODE, MANAGED_BY } from '../labels.ts';
@@ -12,16 +14,27 @@ import { ASIDE_VOLUME } from '../names.ts';
 import { isOnSilentNode } from '../pods/dead-node.ts';
 import { listClaims, podEnded } from '../pods/pods.ts';
 import { readAccessMode } from '../stores/store-access.ts';
+import { makeNextTry } from './next-try.ts';
 
 type Looking = Pick<Dependencies, 'client' | 'views'>;
 
 /** Creates a Job once. Its pods go to the node of a live pod that has one of their claims. */
 export async function createJob(deps: Looking, owner: Live, job: Manifest, signal?: AbortSignal): Promise<void> {
-  await createOnce<Job>(deps.client, jobs, deps.views.jobs, owner, await placeJob(deps, job as Job, signal));
+  try {
+    await createOnce<Job>(deps.client, jobs, deps.views.jobs, owner, await placeJob(deps, job as Job, signal));
+  } catch (error) {
+    // An admission policy may judge the Job itself.
+    const next = isApiRefusal(error) ? makeNextTry(job as Job, messageOf(error)) : undefined;
+    if (!next) throw error;
+    await createJob(deps, owner, next, signal);
+  }
 }
 
 export async function placeJob(deps: Looking, job: Job, signal?: AbortSignal): Promise<Job & Manifest> {
-  const holder = await findHolder(deps, job.metadata.namespace ?? '', job.spec.template?.spec ?? {}, signal);
+  const { metadata, spec = {} } = job.spec.template ?? {};
+  // The next try of a Job has its node already.
+  const isPinned = metadata?.annotations?.[CLAIM_NODE] !== undefined;
+  const holder = isPinned ? undefined : await findHolder(deps, job.metadata.namespace ?? '', spec, signal);
   return (holder ? pinJob(job, holder.spec.nodeName!) : job) as Job & Manifest;
 }
 

@@ -73,7 +73,7 @@ export function findMomentInMembers(observed: ExistingObserved, moment: MomentSp
       const { actions } = reportSearch(obstacle ?? 'a member sends its old revisions');
       const today = chooseCpu(job, state, (isModest) => jobOf(job.metadata.name, isModest));
       return {
-        actions: [...actions, ...(obstacle === undefined ? [] : remedy(job, state, today))],
+        actions: [...actions, ...remedy(job, state, obstacle === undefined ? undefined : today)],
         requeueAfterMs: RECHECK_MS,
       };
     }

@@ -306,6 +306,7 @@ function sendArchive(into: Into, sending: Sending, now: Date): RestorePlan {
   }
   switch (state.kind) {
     case 'starting':
+      if (state.nextTry) return { actions: state.nextTry };
       return state.isCutOff
         ? beginComparing(state.obstacle)
         : planSending(state.obstacle ?? `the archive is sent to ${productName}`);

@@ -77,7 +77,8 @@ test.each([
     'inheritedMetadata',
   ],
   ["1 node(s) didn't match pod topology spread constraints (missing required label)", 'podTemplate'],
-  ['exceeded quota: memory', 'podTemplate'],
+  ['exceeded quota: memory', 'podTemplate.resources'],
+  ['serviceaccount "backup" not found', 'podTemplate'],
 ])('a Job that meets «%s» names spec.%s', (refusal, field) => {
   expect(withCure(refusal, 'backups')).toContain(`spec.${field} of RaftSnapshotStore "backups"`);
 });

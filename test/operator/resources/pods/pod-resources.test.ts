@@ -87,8 +87,8 @@ describe('the init containers of a member', () => {
     expect(prepare!.resources).toEqual({ limits: { cpu: '100m', memory: '256Mi' } });
   });
 
-  test('are unchanged when the spec gives members no resources', () => {
+  test('request what the member does when the spec gives members no resources', () => {
     for (const { resources } of inits(template(undefined)))
-      expect(resources).toEqual({ requests: { cpu: '50m', memory: '128Mi' } });
+      expect(resources).toEqual({ requests: { cpu: '100m', memory: '128Mi' } });
   });
 });

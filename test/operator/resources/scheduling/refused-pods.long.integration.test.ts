@@ -3,10 +3,11 @@
  * account.
  */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { findCondition } from '../../../../src/api/conditions.ts';
-import { namespaces, pods } from '../../../../src/kube/kinds.ts';
+import { findCondition, isTrue } from '../../../../src/api/conditions.ts';
+import { jobs, namespaces, pods } from '../../../../src/kube/kinds.ts';
 import type { Manifest, ResourceType } from '../../../../src/kube/objects.ts';
-import { kinds, type Plane, plane, small, volumeStore } from '../plane.ts';
+import { until } from '../../../setup/until.ts';
+import { type Ground, kinds, type Plane, plane, small, volumeStore } from '../plane.ts';
 
 let server: Plane;
 beforeAll(async () => {
@@ -77,6 +78,74 @@ test.concurrent('a quota on processors accepts Jobs of members without limits wh
       (spec['containers'] as { resources: { limits: { cpu: string } } }[])[0]!.resources.limits.cpu;
     const own = items.filter(({ metadata }) => !metadata.name.startsWith('store-check'));
     expect(own.map(cpuOf)).toEqual(['300m', '300m']);
+  }));
+
+const createRange = ({ client, namespace }: Ground, limit: object) =>
+  client.create(ranges, {
+    apiVersion: 'v1',
+    kind: 'LimitRange',
+    metadata: { namespace, name: 'team' },
+    spec: { limits: [{ type: 'Container', ...limit }] },
+  });
+
+/** By verb. */
+async function listJobResources({ client, namespace }: Ground) {
+  const { items } = await client.listAll(jobs, { namespace });
+  return Object.fromEntries(
+    items.flatMap(({ spec }) => spec.template!.spec!.containers.map(({ args, resources }) => [args![1], resources])),
+  );
+}
+
+test.concurrent.each([
+  ['by default', { min: { cpu: '100m' }, max: { cpu: '8', memory: '16Gi' } }, undefined],
+  ['as written', { min: { cpu: '200m' }, max: { cpu: '1', memory: '384Mi' } }, limits('384Mi').resources],
+])('Jobs run under a LimitRange that admits the members %s', (name, range, resources) =>
+  server.on(name.replace(' ', '-'), async (ground) => {
+    await createRange(ground, range);
+    await volumeStore(ground);
+    await ground.create(kinds.policy, 'p', {
+      clusterName: 'c',
+      storeName: 'archives',
+      schedule: '@daily',
+      changes: {},
+    });
+    const spec = { ...small, replicas: 1, podTemplate: { resources } };
+    await ground.create(kinds.cluster, 'c', spec);
+    await ground.condition(kinds.cluster, 'c', 'Ready', { status: 'True' });
+    await ground.create(kinds.snapshot, 'n', { clusterName: 'c', storeName: 'archives' });
+    await ground.condition(kinds.snapshot, 'n', 'Complete', { status: 'True' });
+    const { client, namespace } = ground;
+    await until('a pod archives changes', async () => {
+      const { items } = await client.listAll(pods, { namespace, labelSelector: 'raftsman.dev/changes' });
+      return items.length > 0;
+    });
+    const members = resources ?? { requests: { cpu: '100m', memory: '128Mi' } };
+    expect(await listJobResources(ground)).toMatchObject({ save: members, follow: members });
+    await ground.create(kinds.restore, 'r', {
+      source: { snapshotName: 'n' },
+      target: { newCluster: { name: 'd', spec } },
+    });
+    await ground.condition(kinds.restore, 'r', 'Complete', { status: 'True' });
+  }),
+);
+
+test.concurrent('resources that a user wrote stay, and a Job that is still refused names their field', () =>
+  server.on('written', async (ground) => {
+    await volumeStore(ground);
+    const request = (cpu: string) => ({ spec: { podTemplate: { resources: { requests: { cpu } } } } });
+    const store = { namespace: ground.namespace, name: 'archives' };
+    await ground.client.patch(kinds.store, store, request('20m'));
+    await ground.until(kinds.store, 'archives', (one) => isTrue(one?.status?.conditions, 'Ready', 2));
+    await createRange(ground, { min: { cpu: '50m' } });
+    await ground.create(kinds.policy, 'p', { clusterName: 'c', storeName: 'archives', schedule: '@daily' });
+    await ground.create(kinds.cluster, 'c', { ...small, replicas: 1 });
+    const cure = /is 50m, but request is 20m.*spec\.podTemplate\.resources of RaftSnapshotStore/;
+    const status = (await ground.until(kinds.cluster, 'c', (one) => cure.test(JSON.stringify(one?.status ?? ''))))
+      ?.status;
+    expect(JSON.stringify(status)).toContain('kubectl edit raftsnapshotstore archives');
+    expect(JSON.stringify(status)).not.toContain('accept-loss');
+    await ground.client.patch(kinds.store, store, request('50m'));
+    await ground.condition(kinds.cluster, 'c', 'Ready', { status: 'True' });
   }));
 
 test.concurrent('Kubernetes may choose the ids of users, and its own message names a refused pod', () =>

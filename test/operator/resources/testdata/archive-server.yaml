@@ -16,7 +16,8 @@ metadata:
     velero.io/exclude-from-backup: "true"
   annotations:
     raftsman.dev/store: s
-    raftsman.dev/runs: 3479e5d4df970c5a
+    raftsman.dev/next-resources: '[{"requests":{"cpu":"100m","memory":"128Mi"}}]'
+    raftsman.dev/runs: 533ca989544f9334
   ownerReferences:
     - apiVersion: raftsman.dev/v1alpha1
       kind: RaftRestore

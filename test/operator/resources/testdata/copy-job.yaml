@@ -15,7 +15,8 @@ metadata:
     velero.io/exclude-from-backup: "true"
   annotations:
     raftsman.dev/store: away
-    raftsman.dev/runs: 20950e45bc43baad
+    raftsman.dev/next-resources: '[{"requests":{"cpu":"100m","memory":"128Mi"}},{}]'
+    raftsman.dev/runs: ecc36aa3d9347870
   ownerReferences:
     - apiVersion: raftsman.dev/v1alpha1
       kind: RaftSnapshot

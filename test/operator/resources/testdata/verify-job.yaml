@@ -15,7 +15,8 @@ metadata:
     velero.io/exclude-from-backup: "true"
   annotations:
     raftsman.dev/store: s
-    raftsman.dev/runs: 4e53415ab5de7fed
+    raftsman.dev/next-resources: '[{"requests":{"cpu":"100m","memory":"128Mi"}}]'
+    raftsman.dev/runs: 8ee0e129f81cf728
   ownerReferences:
     - apiVersion: raftsman.dev/v1alpha1
       kind: RaftRestore

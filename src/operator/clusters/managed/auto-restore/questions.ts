@@ -1,7 +1,7 @@
 /** What a cluster that waits for its first data asks of a person, with the commands that answer it. */
 import type { Advice } from '../../../../api/advice.ts';
 import type { RaftCluster } from '../../../../api/cluster.ts';
-import { describeStoreCommand, namedAs, pluginCommand } from '../../../health/cluster-state.ts';
+import { describeStoreCommand, kubectlCommand, namedAs, pluginCommand } from '../../../health/cluster-state.ts';
 import { restoreLastCommand, startEmptyCommand } from '../../../health/first-start-words.ts';
 import type { Offer, SilentStore } from '../../../rebuild/choose-backup.ts';
 import { type Advised, advise } from '../../../resources/conditions/advice.ts';
@@ -38,14 +38,18 @@ export function offerData(cluster: RaftCluster, why: string, offers: readonly Of
 export const offerShortcut = (cluster: RaftCluster, why: string, offer: Offer): Advised =>
   advise(`${why}. ${EARLIER}. To restore now`, restoreLastCommand(cluster, offer));
 
-/** For a silent store, while no other has a backup. With `spec.autoRestore`, the user has asked for its data. */
+/** For a silent store, while no other has a backup. An empty start would give up data that it may have. */
 export function offerRepair(cluster: RaftCluster, why: string, { name, silence }: SilentStore): Advised {
-  if (cluster.spec.autoRestore) return { message: why };
   const named = namedAs(cluster);
-  const look = {
-    StoreNotFound: { words: 'To list the stores:', command: `kubectl get raftsnapshotstores -n ${named.namespace}` },
-    StoreNotReady: { words: 'To look at the store:', command: describeStoreCommand({ ...named, name }) },
-    StoreNotListed: { words: 'To read the logs:', command: pluginCommand('logs', named) },
-  }[silence.reason];
-  return offerSteps(why, [startEmpty(cluster), look]);
+  const store = { ...named, name };
+  if (silence.isRefused)
+    return advise(`${why}. To change the store`, kubectlCommand('edit', 'RaftSnapshotStore', store));
+  switch (silence.reason) {
+    case 'StoreNotFound':
+      return advise(`${why}. To list the stores`, `kubectl get raftsnapshotstores -n ${named.namespace}`);
+    case 'StoreNotReady':
+      return advise(`${why}. To look at the store`, describeStoreCommand(store));
+    case 'StoreNotListed':
+      return advise(`${why}. To read the logs`, pluginCommand('logs', named));
+  }
 }

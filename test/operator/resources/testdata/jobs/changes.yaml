@@ -1,7 +1,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: s-changes-0d59a77f
+  name: s-changes-ea1f2549
   namespace: default
   labels:
     app.kubernetes.io/name: raftsman
@@ -17,7 +17,8 @@ metadata:
     velero.io/exclude-from-backup: "true"
   annotations:
     raftsman.dev/store: s
-    raftsman.dev/runs: 9792690c108491d8
+    raftsman.dev/next-resources: '[{"requests":{"cpu":"100m","memory":"128Mi"}}]'
+    raftsman.dev/runs: 87adcfca657bbd0d
     raftsman.dev/refusals: "0"
     raftsman.dev/began: "2026-11-22T02:14:00Z"
     raftsman.dev/clusters: c,d
