@@ -29,7 +29,7 @@ const groups = {
     ArchiveBack ChangesGap ChangesStopped InvalidAnnotation KeysBack PrefixLikePattern SecretEmptied CertificateAuthorityLost SnapshotsSpared`,
   'actions of events': `AddMember CheckStore Compact CompareData CompareMembers CreateMembers DeclareUser Defragment DeleteArchive Disarm Downgrade FormCluster KeepCA KeepOff
     LetIn MoveLeader NoteArchive Open PromoteMember Prove ReadSpec Recover RemoveMember RenewCertificates RenewDisk ReturnRecords RotateCA
-    Scale Schedule SetRootPassword TakeSnapshot TurnUsersOff TurnUsersOn VerifyArchive WatchCertificates WatchMembers WatchUsers
+    Scale Schedule SetRootPassword TakeSnapshot TurnUsersOff TurnUsersOn VerifyArchive WatchBackups WatchCertificates WatchMembers WatchUsers
     ArchiveChanges`,
   'words of Kubernetes and cert-manager': `Always AlwaysAllow Background Certificate ClusterIP ConfigMap ContainerCreating CrashLoopBackOff DeadlineExceeded
     DisruptionTarget Eviction FailJob FailedCreate FailureTarget FallbackToLogsOnError File FileSystemResizePending Honor Ignore In

@@ -83,9 +83,10 @@ export const changesStatus = Type.Object(
     ),
     anyMomentSince: Type.Optional(
       time(
-        'The earliest moment that can be restored. Every later one can be too, unless it lies in a gap. It counts from the last restore or recovery: earlier moments stay in the store for spec.changes.keepDays.',
+        'The earliest moment since the last restore or recovery that can be restored. Every later one can be too, unless it lies in a gap.',
       ),
     ),
+    earliestMoment: Type.Optional(time('The earliest moment that can be restored, also from before a restore.')),
     earlier: Type.Optional(
       listOf(
         Type.Object(

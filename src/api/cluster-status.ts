@@ -7,7 +7,7 @@ import { defaultCompactionStatus } from './compaction.ts';
 import { comparison } from './comparison.ts';
 import { conditions } from './conditions.ts';
 import { firstStart } from './first-start.ts';
-import { choice, count, flag, integer, listOf, memberName, nameOf, text, time } from './schema.ts';
+import { choice, count, flag, integer, listOf, memberName, nameOf, text, time, withUnit } from './schema.ts';
 
 const memberStatus = Type.Object(
   {
@@ -324,6 +324,7 @@ export const clusterStatus = Type.Object(
     sizeBytes: Type.Optional(
       count('The size of the data in bytes, free space included, in the member with the largest data.'),
     ),
+    dataSize: withUnit('sizeBytes'),
     versions: Type.Optional(
       count(
         'The number of keys and older versions that a member holds. For etcd, only keys count. Absent below 4 MiB of data.',

@@ -6,7 +6,20 @@ import * as Type from 'typebox';
 import { conditions } from './conditions.ts';
 import type { Resource } from './meta.ts';
 import { scheduleSpec, scheduleStatus } from './scheduled.ts';
-import { choice, count, flag, integer, listOf, memberName, nameOf, type Rule, rules, text, time } from './schema.ts';
+import {
+  choice,
+  count,
+  flag,
+  integer,
+  listOf,
+  memberName,
+  nameOf,
+  type Rule,
+  rules,
+  text,
+  time,
+  withUnit,
+} from './schema.ts';
 
 /** What is done to a cluster. A run and the policy that makes runs share these fields. */
 const work = {
@@ -165,6 +178,7 @@ export const compactionStatus = Type.Object(
     compactedAt: Type.Optional(time('The time when old revisions were deleted, or when none were found to delete.')),
     history: Type.Optional(text('Which revisions were deleted, and why no more.', 1024)),
     reclaimedBytes: Type.Optional(count('The space that was freed in all members together, in bytes.')),
+    reclaimed: withUnit('reclaimedBytes'),
     disarmed: Type.Optional(
       flag('Whether the alarm NoSpace was ended. False: it had to stay, so members still refuse writes.'),
     ),

@@ -91,6 +91,9 @@ const column = (
   priority,
 });
 
+/** The first field that exists counts: a status that an earlier release wrote has only the second. */
+const either = (parent: string, field: string, older: string): string => `.status${parent}['${field}','${older}']`;
+
 const namedLabel = (max: number, why: string): Rule => ({
   rule: `self.metadata.name.matches('${plainNamePattern}') && self.metadata.name.size() <= ${max}`,
   message: `metadata.name must have at most ${max} lower-case letters, digits and hyphens: ${why}`,
@@ -133,23 +136,7 @@ export const raftCluster: KindDefinition<RaftCluster> = {
     ),
     // A column of type date prints ages, and `<invalid>` for times in the future.
     column('Next-Snapshot', 'string', '.status.nextSnapshotTime', 'The time when the next snapshot is due.', 1),
-    column('Alarm', 'string', '.status.alarms[0].type', 'An active alarm, such as NoSpace: writes are refused.', 1),
-    condition(
-      'BackedUp',
-      'status',
-      'Backed-Up',
-      'Whether the last snapshot of each of its policies succeeded. Empty: it has no policy.',
-      1,
-    ),
     age,
-    column(
-      'Quorum-Lost',
-      'string',
-      '.status.quorumLoss.message',
-      'Which members are missing, and what to do. Empty: a majority serves, or may serve.',
-      1,
-    ),
-    condition('Ready', 'reason', 'Reason', 'The reason for Ready.', 1),
     condition(
       'Progressing',
       'reason',
@@ -159,9 +146,8 @@ export const raftCluster: KindDefinition<RaftCluster> = {
     ),
     column('Revision', 'integer', '.status.revision', 'The current revision of the data.', 1),
     column('Version', 'string', '.status.version', 'The version of the members.', 1),
-    column('Cluster-ID', 'string', '.status.clusterId', 'The ID of the Raft cluster.', 1),
     column('Operator', 'string', '.status.operator', 'The operator that manages the cluster.', 1),
-    column('Size', 'integer', '.status.sizeBytes', 'The size of the data in the largest member, in bytes.', 1),
+    column('Size', 'string', either('', 'dataSize', 'sizeBytes'), 'The size of the data in the largest member.', 1),
     column('Why', 'string', '.status.health.summary', 'What is wrong or changing.'),
     column('Next-Step', 'string', '.status.health.command', 'What to type, if the cluster needs you.', 1),
   ],
@@ -195,14 +181,14 @@ export const raftSnapshotStore: KindDefinition<RaftSnapshotStore> = {
     column('Newest', 'date', '.status.archives.newestTime', 'The time since the newest of these archives was taken.'),
     age,
     column(
-      'Bytes',
-      'integer',
-      '.status.archives.bytes',
-      'The size of these archives and of archived changes, in bytes.',
+      'Size',
+      'string',
+      either('.archives', 'size', 'bytes'),
+      'The size of these archives and of archived changes.',
       1,
     ),
     column('Endpoint', 'string', '.spec.s3.endpoint', 'The URL of the S3 server.', 1),
-    column('Changes', 'integer', '.status.archives.changesBytes', 'The size of archived changes, in bytes.', 1),
+    column('Changes', 'string', either('.archives', 'changesSize', 'changesBytes'), 'The size of archived changes.', 1),
   ],
   selectableFields: [],
 };
@@ -226,7 +212,7 @@ export const raftSnapshot: KindDefinition<RaftSnapshot> = {
     condition('Complete', 'reason', 'Reason', 'The current step, or the result.'),
     column('Progress', 'integer', '.status.progress.percent', 'The progress, in percent.'),
     column('Revision', 'integer', '.status.revision', 'The revision of the data in the archive.', 1),
-    column('Size', 'integer', '.status.sizeBytes', 'The size of the archive, in bytes.'),
+    column('Size', 'string', either('', 'size', 'sizeBytes'), 'The size of the archive.'),
     condition('Deleting', 'reason', 'Deleting', 'Why a deleted RaftSnapshot and its archive still exist.', 1),
     condition(
       'Verified',
@@ -275,8 +261,9 @@ export const raftSnapshotPolicy: KindDefinition<RaftSnapshotPolicy> = {
     column('Cluster', 'string', '.spec.clusterName', 'The RaftCluster.'),
     column('Schedule', 'string', '.spec.schedule', 'The schedule for snapshots.'),
     column('Time-Zone', 'string', '.spec.timeZone', 'The time zone of the schedule.'),
-    column('Suspend', 'string', '.spec.suspend', 'Whether the policy starts no new snapshots.'),
-    condition('Ready', 'status', 'Ready', 'Whether the policy is active.'),
+    column('Suspend', 'string', '.spec.suspend', 'Whether the policy starts no new snapshots.', 1),
+    condition('Ready', 'status', 'Ready', 'Whether the policy is active.', 1),
+    condition('Ready', 'reason', 'Reason', 'Scheduled, or why the policy starts nothing.'),
     column('Last-Success', 'date', '.status.lastSuccessfulTime', 'The time since the last successful snapshot.'),
     column('Next', 'string', '.status.nextScheduleTime', 'The time when the next snapshot is due.', 1),
     column(
@@ -292,7 +279,7 @@ export const raftSnapshotPolicy: KindDefinition<RaftSnapshotPolicy> = {
       'The time since an archive was last verified successfully.',
       1,
     ),
-    { ...age, priority: 1 },
+    age,
     column('Store', 'string', '.spec.storeName', 'The RaftSnapshotStore.', 1),
     column('Last-Snapshot', 'string', '.status.lastSnapshotName', 'The last RaftSnapshot that was started.', 1),
     column(
@@ -307,7 +294,7 @@ export const raftSnapshotPolicy: KindDefinition<RaftSnapshotPolicy> = {
     column(
       'Any-Moment-Since',
       'string',
-      '.status.changes.anyMomentSince',
+      either('.changes', 'earliestMoment', 'anyMomentSince'),
       'The earliest moment that can be restored.',
       1,
     ),
@@ -390,9 +377,9 @@ export const raftCompaction: KindDefinition<RaftCompaction> = {
     column('Compacted', 'integer', '.status.compactedRevision', 'The oldest revision that can still be read.'),
     column(
       'Reclaimed',
-      'integer',
-      '.status.reclaimedBytes',
-      'The space that was freed in all members together, in bytes.',
+      'string',
+      either('', 'reclaimed', 'reclaimedBytes'),
+      'The space that was freed in all members together.',
     ),
     age,
     column('Revision', 'integer', '.status.revision', 'The newest revision when the compaction began.', 1),
@@ -418,8 +405,9 @@ export const raftCompactionPolicy: KindDefinition<RaftCompactionPolicy> = {
     column('Cluster', 'string', '.spec.clusterName', 'The RaftCluster.'),
     column('Schedule', 'string', '.spec.schedule', 'The schedule for compactions.'),
     column('Time-Zone', 'string', '.spec.timeZone', 'The time zone of the schedule.'),
-    column('Suspend', 'string', '.spec.suspend', 'Whether the policy starts no new compactions.'),
-    condition('Ready', 'status', 'Ready', 'Whether the policy is active.'),
+    column('Suspend', 'string', '.spec.suspend', 'Whether the policy starts no new compactions.', 1),
+    condition('Ready', 'status', 'Ready', 'Whether the policy is active.', 1),
+    condition('Ready', 'reason', 'Reason', 'Scheduled, or why the policy starts nothing.'),
     column('Last-Success', 'date', '.status.lastSuccessfulTime', 'The time since the last successful compaction.'),
     column('Next', 'string', '.status.nextScheduleTime', 'The time when the next compaction is due.', 1),
     column(

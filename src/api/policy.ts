@@ -116,6 +116,9 @@ export const policyStatus = Type.Object(
   {
     ...scheduleStatus('snapshot', 'RaftSnapshot'),
     lastSnapshotName: Type.Optional(text('The last RaftSnapshot that was started.', 253)),
+    firstSnapshotFor: Type.Optional(
+      text('The cluster and the store for which the policy has started a first snapshot, or has found one.', 320),
+    ),
     restoredClusterId: Type.Optional(
       text(
         'The ID that a restore or a recovery last gave the cluster. The policy takes one extra snapshot for each such ID.',

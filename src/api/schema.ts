@@ -235,3 +235,6 @@ export function fillDefaults(schema: unknown, value: unknown): unknown {
   }
   return filled;
 }
+
+/** For a column: kubectl prints numbers as they are. */
+export const withUnit = (field: string) => Type.Optional(text(`The field ${field} for people, such as 12.5 MiB.`, 32));

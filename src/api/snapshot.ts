@@ -5,7 +5,7 @@ import { archiveKey, checksum } from './archive.ts';
 import { conditions } from './conditions.ts';
 import { keyDrop } from './key-drop.ts';
 import type { Resource } from './meta.ts';
-import { choice, count, flag, immutable, integer, listOf, nameOf, rules, text, time } from './schema.ts';
+import { choice, count, flag, immutable, integer, listOf, nameOf, rules, text, time, withUnit } from './schema.ts';
 import { snapshotVerification } from './verification.ts';
 
 /** Longest name of a RaftSnapshot or RaftRestore: leaves eleven characters for what is appended to name its Jobs. */
@@ -129,6 +129,7 @@ export const snapshotStatus = Type.Object(
     progress,
     key: Type.Optional(archiveKey("The key of the archive in the store, without the store's prefix.")),
     sizeBytes: Type.Optional(count('The size of the archive, in bytes.')),
+    size: withUnit('sizeBytes'),
     ...archiveFacts,
     leasedKeys: Type.Optional(
       count('How many of the keys have a lease. Empty if none has, or the archive does not tell.'),

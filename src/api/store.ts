@@ -4,7 +4,7 @@ import { conditions } from './conditions.ts';
 import { type InheritedMetadata, inheritedMetadata } from './inherited-metadata.ts';
 import type { Resource } from './meta.ts';
 import { type PodTemplate, podTemplate } from './pod.ts';
-import { choice, count, exactlyOne, flag, keyOfData, listOf, nameOf, text, time } from './schema.ts';
+import { choice, count, exactlyOne, flag, keyOfData, listOf, nameOf, text, time, withUnit } from './schema.ts';
 import { azure } from './store-azure.ts';
 import { path } from './store-fields.ts';
 import { gcs } from './store-gcs.ts';
@@ -248,6 +248,8 @@ export const storeStatus = Type.Object(
               'The part of that size that archived changes take. It is updated when it is off by 5 % and by 64 KiB.',
             ),
           ),
+          size: withUnit('bytes'),
+          changesSize: withUnit('changesBytes'),
           newestTime: Type.Optional(time('The time when the newest archive was taken.')),
         },
         {

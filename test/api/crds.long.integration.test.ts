@@ -278,8 +278,9 @@ describe('`kubectl get`', () => {
       lastSnapshot: { name: 's', time },
       nextSnapshotTime: '2099-01-01T02:30:00Z',
       revision: 41,
+      sizeBytes: 3072,
+      dataSize: '3.0 KiB',
       health: { state: 'NeedsYou', summary: 'The backup is overdue' },
-      alarms: [{ type: 'NoSpace', member: 'shown-0', message: 'full' }],
     });
     const [head, row] = rows('raft', 'shown');
     const columns = 'NAME READY MEMBERS LEADER HEALTH LAST-SNAPSHOT AGE WHY';
@@ -295,7 +296,7 @@ describe('`kubectl get`', () => {
       'The backup is overdue',
     ]);
     expect(rows('raft', 'shown', '--output=wide')[1]).toEqual(
-      expect.arrayContaining(['41', '2099-01-01T02:30:00Z', 'NoSpace']),
+      expect.arrayContaining(['41', '2099-01-01T02:30:00Z', '3.0 KiB']),
     );
   });
 
@@ -307,10 +308,12 @@ describe('`kubectl get`', () => {
       conditions: [condition('Complete', 'True', 'Succeeded')],
       progress: { percent: 100, bytes: 5 },
       revision: 9,
+      // As an earlier release wrote it.
       sizeBytes: 2048,
     });
     await written(policy({}, 'shown'), {
       conditions: [condition('Ready', 'True', 'Scheduled')],
+      changes: { anyMomentSince: '2026-01-02T00:00:00Z', earliestMoment: '2026-01-01T00:00:00Z' },
       nextScheduleTime: time,
     });
     await written(restore({}, 'shown'), {
@@ -320,12 +323,13 @@ describe('`kubectl get`', () => {
       conditions: [condition('Complete', 'True', 'Succeeded')],
       compactedRevision: 700,
       reclaimedBytes: 4096,
+      reclaimed: '4.0 KiB',
     });
     await written(compactionPolicy({}, 'shown'), {
       conditions: [condition('Ready', 'True', 'Scheduled')],
       nextScheduleTime: time,
     });
-    expect(rows('rcomp', 'shown')[1]).toEqual(expect.arrayContaining(['demo', 'True', 'Succeeded', '700', '4096']));
+    expect(rows('rcomp', 'shown')[1]).toEqual(expect.arrayContaining(['demo', 'True', 'Succeeded', '700', '4.0 KiB']));
     expect(rows('rcp', 'shown', '--output=wide')[1]).toEqual(
       expect.arrayContaining(['demo', '30 2 * * *', 'True', time]),
     );
@@ -334,8 +338,10 @@ describe('`kubectl get`', () => {
       expect.arrayContaining(['demo', 'True', 'Succeeded', '100', '9', '2048']),
     );
     expect(rows('rsp', 'shown', '--output=wide')[1]).toEqual(
-      expect.arrayContaining(['30 2 * * *', 'Etc/UTC', 'false', 'True', time]),
+      expect.arrayContaining(['30 2 * * *', 'Etc/UTC', 'false', 'True', time, '2026-01-01T00:00:00Z']),
     );
+    for (const kind of ['rsp', 'rcp'])
+      expect(rows(kind, 'shown')[1]).toEqual(expect.arrayContaining(['Scheduled', expect.stringMatching(/^\d+s$/)]));
     expect(rows('rrestore', 'shown')[1]).toEqual(expect.arrayContaining(['again', 'True', 'False', 'Rejected']));
     const tables = ['raft', 'rsstore', 'rsnap', 'rsp', 'rrestore', 'rcomp', 'rcp'].map((kind) =>
       kubectl('get', kind, 'shown'),

@@ -51,8 +51,7 @@ async function withReader(theirs: Theirs, page: string, work: (reader: Reader) =
 /** Takes the first snapshot, restores it, and looks at the restored data. */
 async function restore(reader: Reader, kubectl: Kubectl, written: Written): Promise<void> {
   await reader.follow(common, 'Check the connection');
-  await reader.typeTwice(commandsOf(pageOf(common), 'A snapshot every night')[0]!);
-  await reader.type(recipe('first-snapshot'));
+  for (const block of commandsOf(pageOf(common), 'A snapshot every night')) await reader.typeTwice(block);
   const cluster = await kubectl.get('raftcluster', 'theirs');
   expect(cluster?.status?.['lastSnapshot']).toMatchObject({ name: expect.stringMatching(/^theirs-nightly-\d+$/) });
   await reader.follow(common, 'A restore');

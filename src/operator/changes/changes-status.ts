@@ -9,7 +9,7 @@ import { changesPrefix } from '../../archives/changes/change-keys.ts';
 import type { EventInput } from '../../kube/contract.ts';
 import type { Live } from '../../kube/objects.ts';
 import { changesRow } from '../health/changes-row.ts';
-import { formatRisk } from '../health/changes-words.ts';
+import { findEarliestMoment, formatRisk } from '../health/changes-words.ts';
 import { note, warning } from '../runtime/event-words.ts';
 import { same } from '../runtime/manifests.ts';
 import type { ChangesAction } from './changes-types.ts';
@@ -35,7 +35,8 @@ export function planStatus(
   const observation = { type: CHANGES_ARCHIVED, ...verdict, observedGeneration: metadata.generation };
   const conditions = [...setCondition(old?.conditions, observation, now)];
   const atRisk = describeWorstRisk([{ ...policy, status: { ...old, changes: figures, conditions } }], [cluster], now);
-  const changes: ChangesStatus = { ...figures, ...(atRiskSeconds !== undefined && { atRisk }) };
+  const earliestMoment = findEarliestMoment(figures);
+  const changes: ChangesStatus = { ...figures, earliestMoment, ...(atRiskSeconds !== undefined && { atRisk }) };
   const status = { ...old, changes, conditions };
   if (same(pickNews(status), pickNews(old))) {
     if (atRiskSeconds === undefined) return [];

@@ -29,13 +29,16 @@ export function sumUpChanges(
   const conditions = setCondition(old?.conditions, observation, now);
   const all = parts.flatMap(({ status }) => status?.changes ?? []);
   const risks = all.flatMap(({ atRiskSeconds }) => atRiskSeconds ?? []);
+  const findLatest = (field: 'anyMomentSince' | 'earliestMoment') =>
+    all
+      .flatMap((figures) => figures[field] ?? [])
+      .sort()
+      .at(-1);
   const changes: ChangesStatus = {
     storeName: spec.storeName,
     ...(risks.length > 0 && { atRiskSeconds: Math.max(...risks), atRisk: describeWorstRisk(parts, clusters, now) }),
-    anyMomentSince: all
-      .flatMap(({ anyMomentSince }) => anyMomentSince ?? [])
-      .sort()
-      .at(-1),
+    anyMomentSince: findLatest('anyMomentSince'),
+    earliestMoment: findLatest('earliestMoment'),
     gaps: all.reduce((sum, { gaps = 0 }) => sum + gaps, 0),
     updateTime: timestamp(now),
   };

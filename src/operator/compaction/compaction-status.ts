@@ -50,7 +50,7 @@ export function withMembers(
 export function measureFreedSpace(
   members: readonly CompactedMember[] | undefined,
   present: readonly PresentMember[],
-): Pick<RaftCompactionStatus, 'members' | 'reclaimedBytes'> {
+): Pick<RaftCompactionStatus, 'members' | 'reclaimedBytes' | 'reclaimed'> {
   const measured = (members ?? []).map((member) => {
     const found = present.find(({ name }) => name === member.name)?.status;
     if (!found) return member;
@@ -59,13 +59,11 @@ export function measureFreedSpace(
   const won = measured.map(
     ({ sizeBytesBefore, sizeBytesAfter }) => sizeBytesBefore - (sizeBytesAfter ?? sizeBytesBefore),
   );
-  return {
-    members: measured,
-    reclaimedBytes: Math.max(
-      0,
-      won.reduce((sum, each) => sum + each, 0),
-    ),
-  };
+  const reclaimedBytes = Math.max(
+    0,
+    won.reduce((sum, each) => sum + each, 0),
+  );
+  return { members: measured, reclaimedBytes, reclaimed: formatSize(reclaimedBytes) };
 }
 
 export const started = (now: Date) => ({ startTime: timestamp(now) });

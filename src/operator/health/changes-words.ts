@@ -8,6 +8,12 @@ export const isOverLimit = ({ atRiskSeconds = 0, limitSeconds }: ChangesRow): bo
 export const findOpenGap = ({ gaps, needsSnapshot, archivedRevision = Infinity }: ChangesRow): GapRow | undefined =>
   gaps.findLast((gap, at) => gap.nextRevision > archivedRevision || (needsSnapshot && at === 0));
 
+/** The oldest moment that a restore reaches, also in an earlier history. */
+export const findEarliestMoment = ({
+  earlier,
+  anyMomentSince,
+}: Pick<ChangesRow, 'earlier' | 'anyMomentSince'>): string | undefined => earlier?.[0]?.from ?? anyMomentSince;
+
 /** The newest moment that a restore reaches with these changes. */
 export function findLastMoment(changes: ChangesRow): string | undefined {
   if (changes.anyMomentSince === undefined) return undefined;

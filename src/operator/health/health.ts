@@ -6,6 +6,7 @@ import { NOTABLE_SECONDS } from '../../base/clock-difference.ts';
 import { judgeArchive } from '../resources/backups/restorable.ts';
 import { KEYS_DROPPED } from '../resources/key-drops/holds.ts';
 import { isLasting } from '../resources/labels.ts';
+import { formatSize } from '../resources/words/units.ts';
 import { namedAs, pluginCommand } from './cluster-state.ts';
 import { type Finding, isOutage, isTrouble } from './finding.ts';
 import { archiveBad } from './findings/archives.ts';
@@ -49,7 +50,10 @@ export function judgeCluster(cluster: AnyCluster, related: Related, now: number)
   // A reader who may not list snapshots would otherwise take a backup that is under way for a missing one.
   const about = (troubles[0] ?? findings.find(({ id }) => id === takingBackup.id))?.about;
   const calm = findWith('Hibernated') ? 'Hibernated' : cause === undefined ? 'Healthy' : 'Changing';
-  const state = troubles[0] === undefined ? calm : troubles.some((trouble) => trouble.isOutage) ? 'Down' : 'Warning';
+  const troubled = troubles.some((trouble) => trouble.isOutage) ? 'Down' : 'Warning';
+  // A restore test removes its cluster, and reports a failure on the real one.
+  const isTemporary = !isLasting(cluster) && (cluster.metadata.ownerReferences ?? []).length > 0;
+  const state = troubles[0] === undefined ? calm : isTemporary ? 'Changing' : troubled;
   return { state, summary, command: cause?.command, about, troubles, findings, changesAt: patience.endsAt };
 }
 
@@ -87,7 +91,8 @@ export function recordHealth(
   const isNear = clockAheadMs !== 0 && Math.abs(clockAheadMs / 1000 - shown) < NOTABLE_SECONDS;
   const seconds = isNear ? shown : Math.round(clockAheadMs / 1000);
   const clock = Math.abs(seconds) >= NOTABLE_SECONDS && { operatorClockAheadSeconds: seconds };
-  return { status: { ...status, health, ...clock }, changesAt };
+  const size = status.sizeBytes !== undefined && { dataSize: formatSize(status.sizeBytes) };
+  return { status: { ...status, ...size, health, ...clock }, changesAt };
 }
 
 /** Whether a change of a run can change the answer for its cluster. The progress of a snapshot does not. */

@@ -18,6 +18,11 @@ export const blameStore = (waiting: KubeObject, name: string) => ({
   command: describeStoreCommand({ ...namedAs(waiting), name }),
 });
 
+export const nameMissingStore = (name: string): string => `Store ${name} does not exist`;
+
+/** The cure of a store that does not exist. A command follows that edits the object which names it. */
+export const MISSING_STORE_CURE = "Apply the store's manifest, or correct its name";
+
 /** What to type about a store that is not ready. */
 export function adviseOnStore(store: RaftSnapshotStore): string {
   const name = findBlamedSecret(store);

@@ -24,7 +24,7 @@ interface Silence {
 }
 
 /** With neither `found` nor `silence`, its answer is under way. */
-export interface StoreAnswer extends Pick<SearchedStore, 'name' | 'field' | 'copyOf'> {
+export interface StoreAnswer extends Pick<SearchedStore, 'name' | 'field' | 'policyName' | 'copyOf'> {
   readonly found?: FoundBackups | undefined;
   readonly silence?: Silence | undefined;
 }

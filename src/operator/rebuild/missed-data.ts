@@ -1,6 +1,6 @@
 /** Records which data a new cluster has started with, and looks for data that a store shows only afterwards. */
 
-import type { RaftCluster } from '../../api/cluster.ts';
+import type { AnyCluster, RaftCluster } from '../../api/cluster.ts';
 import { isTrue, upTo } from '../../api/conditions.ts';
 import { type FirstStart, MAX_SEARCHED_STORES, type MissedData, nameLoss, UNREAD } from '../../api/first-start.ts';
 import { findFork } from '../../api/fork.ts';
@@ -58,6 +58,13 @@ export function recordAcceptedStart(cluster: RaftCluster, now: Date): FirstStart
 /** Whether the store has answered since its last change. */
 export const hasAnswered = ({ stores }: FirstStart, store: RaftSnapshotStore): boolean =>
   stores.some(({ name, answeredFor }) => name === store.metadata.name && answeredFor === hashSpec(store));
+
+/** Whether the store has shown data that the cluster lacks, or has yet to answer. */
+export function mayHaveMissedData(cluster: AnyCluster, store: RaftSnapshotStore): boolean {
+  const record = cluster.status?.firstStart;
+  if (!record || acceptsAnyLoss(cluster)) return false;
+  return record.missed !== undefined || !hasAnswered(record, store);
+}
 
 const describeData = (storeName: string, { id, revision, until }: HistorySpan): MissedData => ({
   storeName,

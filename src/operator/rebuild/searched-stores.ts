@@ -4,11 +4,14 @@
 import type { RaftCluster } from '../../api/cluster.ts';
 import { type AnySnapshotPolicy, isFleet } from '../../api/policy.ts';
 import { isSelected } from '../resources/backups/selected-clusters.ts';
+import { declaredNameOf } from '../resources/labels.ts';
 
 export interface SearchedStore {
   readonly name: string;
   /** The field that names it, for messages. */
   readonly field: string;
+  /** The policy with that field, as its user wrote it. Absent: the cluster has it. */
+  readonly policyName?: string;
   /** When the object with that field was created, in milliseconds. */
   readonly namedAt: number;
   /** For a store that only gets copies: the stores of their originals. */
@@ -23,6 +26,7 @@ export function listSearchedStores(cluster: RaftCluster, all: readonly AnySnapsh
     .sort((a, b) => a.metadata.name.localeCompare(b.metadata.name));
   const namedBy = (policy: AnySnapshotPolicy, field: string) => ({
     field: `${field} of RaftSnapshotPolicy "${policy.metadata.name}"`,
+    policyName: declaredNameOf(policy),
     namedAt: Date.parse(policy.metadata.creationTimestamp ?? ''),
   });
   const originalsOf = (name: string) =>

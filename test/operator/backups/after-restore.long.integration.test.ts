@@ -4,7 +4,7 @@
  */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { clientOf, everythingOf, put } from '../resources/data.ts';
-import { type Ground, kinds, type Plane, plane, small, volumeStore } from '../resources/plane.ts';
+import { createSettledPolicy, type Ground, kinds, type Plane, plane, small, volumeStore } from '../resources/plane.ts';
 
 let server: Plane;
 beforeAll(async () => {
@@ -58,7 +58,7 @@ test.concurrent('the last snapshot stays, and the newest archive in the store al
 test.concurrent('a policy takes a snapshot of the restored data, long before its schedule asks for one', () =>
   server.on('policy', async (ground) => {
     await volumeStore(ground);
-    await ground.create(kinds.policy, 'p', { ...take, schedule: '0 0 29 2 *' });
+    await createSettledPolicy(ground, 'p', { ...take, schedule: '0 0 29 2 *' });
     await mendMistake(ground);
     const cluster = await ground.until(kinds.cluster, 'c', (one) => /^p-/.test(one?.status?.lastSnapshot?.name ?? ''));
     const { lastSnapshot, clusterId } = cluster!.status!;

@@ -34,7 +34,8 @@ test('the snapshots of a former cluster outlive the policy’s retention, and re
     await Promise.all([createClaim(on, 'archives'), createCluster(on, 'a'), createCluster(on, 'b')]);
     await on.create(kinds.store, 'archives', { volume: { claimName: 'archives' } });
     const policy = { clusterName: 'a', storeName: 'archives', schedule: '0 0 29 2 *', retention: { last: 2 } };
-    await on.create(kinds.policy, 'p', policy);
+    // Otherwise it would take a first snapshot of each cluster. Retention goes on.
+    await on.create(kinds.policy, 'p', { ...policy, suspend: true });
     await write(on, 'a', 'key');
     const data = await everythingOf(on, 'a-0');
     for (const name of ['a-1', 'a-2']) await take(on, 'a', name);

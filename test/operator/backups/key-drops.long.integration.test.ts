@@ -24,7 +24,7 @@ import { until } from '../../setup/until.ts';
 import { forwardingTo, launchWith } from '../../tools/plugin/launch.ts';
 import { createCluster } from '../changes/archiving.ts';
 import { clientOf, everythingOf, put } from '../resources/data.ts';
-import { type Ground, kinds, type Plane, plane, volumeStore } from '../resources/plane.ts';
+import { createSettledPolicy, type Ground, kinds, type Plane, plane, volumeStore } from '../resources/plane.ts';
 import { newCluster, restore } from '../restores/changes/archiving.ts';
 
 let server: Plane;
@@ -52,7 +52,7 @@ async function take(on: Ground, name: string, deletionPolicy = 'Delete') {
 /** Deletes 120 keys between two snapshots. One key with a lease stays. */
 async function loseKeys(on: Ground, deletionPolicy?: string) {
   const [disk] = await Promise.all([volumeStore(on), createCluster(on, 'c')]);
-  await on.create(kinds.policy, 'p', policy);
+  await createSettledPolicy(on, 'p', policy);
   const client = clientOf(on, 'c', 1);
   await Promise.all(Array.from({ length: 120 }, (_, at) => put(client, `/shop/${at}`, 'value')));
   const { ID: lease } = await client.call(methods.leaseGrant, { ID: '0', TTL: 3600 });
@@ -135,7 +135,7 @@ test('a mass deletion is reported after a restore in place, whose snapshot has b
     const writer = clientOf(on, 'c', 1);
     await Promise.all(Array.from({ length: 120 }, (_, at) => put(writer, `/shop/${at}`, 'value')));
     writer.close();
-    await on.create(kinds.policy, 'p', { ...policy, retention: { last: 5 } });
+    await createSettledPolicy(on, 'p', { ...policy, retention: { last: 5 } });
     const { clusterId } = await take(on, full);
     await restore(on, 'r', { snapshotName: full }, { cluster: { name: 'c' } });
     const ended = Date.parse((await on.get(kinds.restore, 'r'))!.status!.completionTime!);

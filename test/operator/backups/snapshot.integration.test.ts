@@ -6,6 +6,7 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { restoredRevision } from '../../../src/archives/format/restored-revision.ts';
 import { jobs, namespaces, persistentVolumeClaims, secrets, statefulSets } from '../../../src/kube/kinds.ts';
 import { ARCHIVE_FINALIZER } from '../../../src/operator/resources/stores/expired-snapshots.ts';
+import { formatSize } from '../../../src/operator/resources/words/units.ts';
 import { until } from '../../setup/until.ts';
 import { clientOf, everythingOf, put } from '../resources/data.ts';
 import { createClaim, type Ground, kinds, type Plane, plane, small, volumeStore } from '../resources/plane.ts';
@@ -234,6 +235,31 @@ test.concurrent('an invalid field of a policy is named; without a cluster no sna
     expect(items).toEqual([]);
   });
 });
+
+test.concurrent('a new policy takes its first snapshot at once, and another when it names another store', () =>
+  server.on('first', async (ground) => {
+    await Promise.all([volumeStore(ground), volumeStore(ground, 'away')]);
+    const keys = Object.keys(await clusterWithData(ground)).length;
+    const untilSaved = async (storeName: string) => {
+      const { status } = await until(async () => {
+        const { items } = await ground.client.listAll(kinds.snapshot, { namespace: ground.namespace });
+        return items.find((one) => one.spec.storeName === storeName && one.status?.completionTime);
+      });
+      expect(status).toMatchObject({ keys, size: formatSize(status!.sizeBytes!) });
+      const cluster = await ground.until(kinds.cluster, 'c', (one) => one?.status?.health?.state === 'Healthy');
+      expect(cluster?.status?.dataSize).toBe(formatSize(cluster!.status!.sizeBytes!));
+    };
+    await ground.create(kinds.policy, 'p', { ...take, schedule: '0 0 29 2 *' });
+    await untilSaved('archives');
+    const nameStore = (storeName: string) =>
+      ground.client.patch(kinds.policy, { namespace: ground.namespace, name: 'p' }, { spec: { storeName } });
+    await nameStore('awya');
+    await ground.until(kinds.cluster, 'c', (one) =>
+      /Store awya does not exist/.test(one?.status?.health?.summary ?? ''),
+    );
+    await nameStore('away');
+    await untilSaved('away');
+  }));
 
 test.concurrent('retention deletes the policy’s oldest snapshots with their archives, and no others; kept ones are copied as the policy says', () =>
   server.on('retain', async (ground) => {

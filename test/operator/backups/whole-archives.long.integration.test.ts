@@ -20,7 +20,7 @@ import { until } from '../../setup/until.ts';
 import { start } from '../../tools/plugin/typing.ts';
 import { createCluster, write } from '../changes/archiving.ts';
 import { everythingOf } from '../resources/data.ts';
-import { createClaim, type Ground, kinds, type Plane, plane } from '../resources/plane.ts';
+import { createClaim, createSettledPolicy, type Ground, kinds, type Plane, plane } from '../resources/plane.ts';
 import { newCluster, restore } from '../restores/changes/archiving.ts';
 
 let server: Plane;
@@ -80,7 +80,7 @@ describe.each([
       await createSecret(ground, 'keys', { first: Buffer.alloc(32, 7).toString('base64') });
       const [store] = await Promise.all([createStore(ground), createCluster(ground, 'c')]);
       await write(ground, 'c', 'a');
-      await ground.create(kinds.policy, 'p', { ...take, schedule: '@hourly' });
+      await createSettledPolicy(ground, 'p', { ...take, schedule: '@hourly' });
       ground.clock.aheadMs += 3_600_000;
       await ground.client.patch(
         kinds.policy,

@@ -261,6 +261,7 @@ describe('the status', () => {
       atRiskSeconds: 4,
       atRisk: '4s',
       anyMomentSince: '2026-11-22T00:00:01Z',
+      earliestMoment: '2026-11-22T00:00:01Z',
       gaps: 1,
       lastGaps: [{ ...gap, from: '2026-11-22T01:00:00Z', until: '2026-11-22T01:05:01Z' }],
       job: nameAt(observed, 0),
@@ -456,7 +457,7 @@ describe('the moments from before a restore', () => {
   const policies = following.policies.map((one) => ({ ...one, spec: { ...one.spec, suspend: true } }));
 
   test('stay while the policy is suspended, as long as they have a snapshot', () => {
-    expect(plan({ ...following, policies }).changes?.earlier).toEqual(earlier);
+    expect(plan({ ...following, policies }).changes).toMatchObject({ earlier, earliestMoment: earlier[0]!.from });
     expect(plan({ ...following, policies, snapshotsOf: () => [] }).changes?.earlier).toBeUndefined();
   });
 

@@ -57,7 +57,7 @@ test.each<[string, RaftSnapshotPolicyStatus, object, Live<RaftSnapshot>[], strin
   ['the pod has not started yet', says('False', 'JobNotStarting'), {}, [], undefined],
   ['all is in order', { ...says('True', 'Archiving'), ...longAgo }, {}, [], undefined],
   ['the policy is suspended', needs, { suspend: true }, [], undefined],
-  ['the policy has no changes any more', needs, { changes: undefined }, [], undefined],
+  ['the policy has no changes any more', { ...needs, firstSnapshotFor: 'c/s' }, { changes: undefined }, [], undefined],
   ['another snapshot is running', needs, {}, [snapshotOf('n', {}, { startTime: ago(5) })], undefined],
   ['the pod has yet to find the last one', needs, {}, [taken(100)], undefined],
   ['the pod has had time to find it', needs, {}, [taken(180)], 'base'],

@@ -10,7 +10,7 @@ import { patientClient } from '../../etcd/client.ts';
 import { TestCluster } from '../../member/members.ts';
 import { until } from '../../setup/until.ts';
 import { dataAt, everythingOf, put } from '../resources/data.ts';
-import { type Ground, kinds, type Plane, plane, small, volumeStore } from '../resources/plane.ts';
+import { createSettledPolicy, type Ground, kinds, type Plane, plane, small, volumeStore } from '../resources/plane.ts';
 import { seriesOf } from '../start/metrics/caches.ts';
 import { credentials } from './external/credentials.ts';
 import { sharedAddress } from './external/shared-address.ts';
@@ -106,7 +106,7 @@ test.concurrent('etcd 3.6 with certificates and users is observed, saved, compac
       await volumeStore(ground);
       const order = { clusterName: 'theirs', storeName: 'archives' };
       const verification = { mode: 'Restore', expect: [{ key: 'key' }, { prefix: '' }] };
-      await ground.create(kinds.policy, 'p', { ...order, schedule: '@yearly', verification });
+      await createSettledPolicy(ground, 'p', { ...order, schedule: '@yearly', verification });
       await ground.create(kinds.snapshot, 'n', order, { labels: { [POLICY]: 'p' } });
       await ground.condition(kinds.snapshot, 'n', 'Complete', complete);
       await ground.create(kinds.compaction, 'k', { clusterName: 'theirs', keepRevisions: 1, defragment });

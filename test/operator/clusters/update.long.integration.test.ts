@@ -11,7 +11,7 @@ import { BEFORE_VERSION } from '../../../src/operator/resources/labels.ts';
 import { podReady } from '../../../src/operator/resources/pods/pods.ts';
 import { Clients } from '../../clients/clients.ts';
 import { until } from '../../setup/until.ts';
-import { type Ground, kinds, type Plane, plane, small, volumeStore } from '../resources/plane.ts';
+import { createSettledPolicy, type Ground, kinds, type Plane, plane, small, volumeStore } from '../resources/plane.ts';
 
 let server: Plane;
 beforeAll(async () => {
@@ -131,7 +131,7 @@ test.concurrent('an update of the version waits for a snapshot, which is complet
   underLoad('snapshot', async (ground) => {
     const { client, namespace } = ground;
     await volumeStore(ground);
-    await ground.create(kinds.policy, 'p', { clusterName: 'c', storeName: 'archives', schedule: '0 0 1 1 *' });
+    await createSettledPolicy(ground, 'p', { clusterName: 'c', storeName: 'archives', schedule: '0 0 1 1 *' });
     const before = await uids(ground);
     await change(ground, { engine: { image: 'raftsman:next' } });
     let early = false;

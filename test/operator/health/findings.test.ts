@@ -230,14 +230,23 @@ test('a cluster in good order has no finding, and its heartbeat is sent', () => 
 });
 
 const restored = { restoredFrom: { storeName: 's', key: 'k' } };
+const begun = { firstSnapshotFor: 'c/s' };
 const awaitsPod = (minutes: number) => policy([is('ChangesArchived Unknown Starting', minutes)], { changes: {} });
 test.each([
   ['Changing', 'a restore has just ended', 1, restored, policy()],
   ['Changing', 'the pod for changes starts', 1, {}, awaitsPod(1)],
   ['NeedsYou', 'that has lasted too long', 11, restored, awaitsPod(11)],
-  ['NeedsYou', 'the policy owes none after its restore', 1, restored, policy([], {}, { restoredClusterId: 'cafe' })],
+  [
+    'NeedsYou',
+    'the policy owes none after its restore',
+    1,
+    restored,
+    policy([], {}, { ...begun, restoredClusterId: 'cafe' }),
+  ],
   ['NeedsYou', 'the policy is suspended', 1, restored, policy([], { suspend: true })],
-  ['NeedsYou', 'the policy only follows its schedule', 1, {}, policy()],
+  ['Changing', 'the policy is about to take its first', 1, {}, policy()],
+  ['NeedsYou', 'the first does not begin', 11, {}, policy()],
+  ['NeedsYou', 'the policy only follows its schedule', 1, {}, policy([], {}, begun)],
 ])('a cluster without a snapshot is %s if %s', (state, _, minutes, status, one) => {
   const said = [is('Available True QuorumServes', minutes), is('BackedUp Unknown NoSnapshotYet')];
   const scene = setUp({ said, status: { ...status, lastSnapshot: undefined }, policies: [one] });
@@ -348,15 +357,21 @@ test('a failed update is told once, with the cure "change it back"', () => {
   expect([health.command, details.troubles.length]).toEqual(['kubectl edit raftcluster c -n default', 1]);
 });
 
-test('a deleted store is told once, and its cure is no log', () => {
+test('a deleted or misspelt store is named once, and the cure edits the policy that its user wrote', () => {
   const policies = [
-    policy([is('Ready False StoreNotFound'), is('ChangesArchived False StoreNotFound')], { changes: {} }),
+    policy(
+      [is('Ready False StoreNotFound'), is('ChangesArchived False StoreNotFound')],
+      { changes: {} },
+      {},
+      { labels: { [FLEET]: 'all' } },
+    ),
   ];
   const { details } = readScreens(...setUp({ said: [is('BackedUp False StoreNotFound')], policies, stores: [] }));
   expect(details.troubles).toMatchObject([
     {
-      message: expect.stringContaining("Apply the store's manifest again"),
-      command: 'kubectl get raftsnapshotstores -n default',
+      title: 'Backups fail. Store s does not exist',
+      message: expect.stringContaining("Apply the store's manifest, or correct its name"),
+      command: 'kubectl edit raftsnapshotpolicy all -n default',
     },
   ]);
 });

@@ -142,6 +142,16 @@ function setUp({ runs = [], policies = [], metadata, spec, ...more }: Scene) {
   };
 }
 
+test.each([
+  ['Changing', 'its test still removes it', [{ apiVersion: 'v1', kind: 'RaftRestore', name: 'proof-n', uid: 'r' }]],
+  ['NeedsYou', 'it has lost its test', undefined],
+])('the cluster of a restore test that does not start is %s if %s', (state, _, ownerReferences) => {
+  const metadata = { labels: { [VERIFIED_SNAPSHOT]: 'n' }, ownerReferences };
+  const { cluster, status, related } = setUp({ ...never, conditions: since(60, ...starts), metadata });
+  const { health } = recordHealth(cluster, status, related, now.getTime()).status;
+  expect(health).toMatchObject({ state, summary: expect.stringMatching(/^Restore test\. It is stuck/) });
+});
+
 test.each(scenes)('%s: %s, %s', (state, summary, start, scene) => {
   const { cluster, status, related } = setUp(scene);
   const command = start && expect.stringContaining(`kubectl ${start}${start.startsWith('get ') ? '' : ' -n default'}`);

@@ -103,13 +103,24 @@ test.each<[string, Answers, string]>([
   expect([await outcome(151), rebuild.status?.autoRestore]).toEqual(['empty', undefined]);
 });
 
+test.each([
+  ['its policy', undefined, 'raftsnapshotpolicy p'],
+  ['spec.autoRestore', { storeName: 's' }, 'raftcluster c'],
+])('a new cluster names a store that %s misspells, and the command edits that', async (_, autoRestore, object) => {
+  const { rebuild, settle } = begin({ s: 'absent' }, [policy], autoRestore);
+  await settle(0);
+  await settle(150);
+  const command = `kubectl edit ${object} -n default`;
+  expect(rebuild.status?.health).toEqual({ state: 'NeedsYou', summary: 'Store s does not exist', command });
+});
+
 test('check leads from its words to the repair of a silent store', async () => {
   const { rebuild, settle } = begin({ s: 'absent' });
   await settle(0);
   await settle(150);
   const related = { runs: [], policies: [], stores: rebuild.stores };
   const details = clusterDetails(rebuild.observe().cluster, related, after(150).getTime());
-  expect(checkHealth({ details }, {})?.advice).toContain('names it. To list the stores:');
+  expect(checkHealth({ details }, {})?.advice).toContain("names it. Apply the store's manifest, or correct its name:");
 });
 
 test.each(['absent', 'not ready', 'fails'] as const)(

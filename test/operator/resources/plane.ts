@@ -242,6 +242,19 @@ export async function volumeStore(on: Ground, name = 'archives', accessMode?: st
   return on.node.disk(name);
 }
 
+/** A policy that takes no first snapshot, for a test that decides itself which snapshots exist. */
+export async function createSettledPolicy(
+  on: Ground,
+  name: string,
+  spec: { readonly clusterName: string; readonly storeName: string; readonly [field: string]: unknown },
+): Promise<void> {
+  const ref = { namespace: on.namespace, name };
+  await on.create(kinds.policy, name, { ...spec, suspend: true });
+  const status = { firstSnapshotFor: `${spec.clusterName}/${spec.storeName}` };
+  await on.client.patch(kinds.policy, ref, { status }, { subresource: 'status' });
+  await on.client.patch(kinds.policy, ref, { spec: { suspend: false } });
+}
+
 export async function createClaim(
   { client, namespace }: Pick<Ground, 'client' | 'namespace'>,
   name: string,

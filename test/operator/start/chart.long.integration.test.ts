@@ -138,10 +138,12 @@ async function life(ground: Ground): Promise<void> {
   await ground.create(kinds.cluster, 'c', { replicas: 1, storage, networkPolicy: { enabled: true } }, { labels });
   await Promise.all([volumeStore(ground), volumeStore(ground, 'second')]);
   await ground.condition(kinds.cluster, 'c', 'Ready', { status: 'True' });
-  const part = await fleetOf(ground, labels);
   const order = { clusterName: 'c', storeName: 'archives', deletionPolicy: 'Delete' };
-  await ground.create(kinds.snapshot, 'n', order, { labels: { [POLICY]: part } });
+  await ground.create(kinds.snapshot, 'n', order);
   await ground.condition(kinds.snapshot, 'n', 'Complete', { status: 'True' });
+  // After the snapshot, or the policy would take a first one of its own.
+  const part = await fleetOf(ground, labels);
+  await client.patch(kinds.snapshot, { namespace, name: 'n' }, { metadata: { labels: { [POLICY]: part } } });
   await ground.create(kinds.compaction, 'k', { clusterName: 'c', keepRevisions: 1 });
   await ground.until(kinds.compaction, 'k', (one) => one?.status?.completionTime !== undefined);
   await ground.create(kinds.recovery, 'y', { clusterName: 'c' });

@@ -10,7 +10,7 @@ import { jobs } from '../../../src/kube/kinds.ts';
 import { POLICY } from '../../../src/operator/resources/labels.ts';
 import { until } from '../../setup/until.ts';
 import { clientOf, put } from '../resources/data.ts';
-import { type Ground, kinds, type Plane, plane, small, volumeStore } from '../resources/plane.ts';
+import { createSettledPolicy, type Ground, kinds, type Plane, plane, small, volumeStore } from '../resources/plane.ts';
 import { seriesOf } from './metrics/caches.ts';
 import { promtool } from './metrics/promtool.ts';
 
@@ -38,7 +38,7 @@ async function life(ground: Ground): Promise<void> {
   writeFileSync(join(broken, ground.namespace), 'a file where the folder of the archives has to be');
   await ground.condition(kinds.cluster, 'c', 'Ready', { status: 'True' });
   const due = { clusterName: 'c', schedule: '0 0 1 1 *' };
-  await ground.create(kinds.policy, 'p', {
+  await createSettledPolicy(ground, 'p', {
     ...due,
     storeName: 'archives',
     verification: { schedule: due.schedule },
@@ -99,7 +99,7 @@ async function grow(ground: Ground): Promise<void> {
 /** A mass deletion between two snapshots. */
 async function dropKeys(ground: Ground): Promise<void> {
   const spec = { clusterName: 'g', storeName: 'archives' };
-  await ground.create(kinds.policy, 'holds', { ...spec, schedule: '0 0 1 1 *' });
+  await createSettledPolicy(ground, 'holds', { ...spec, schedule: '0 0 1 1 *' });
   const take = async (name: string) => {
     await ground.create(kinds.snapshot, name, spec, { labels: { [POLICY]: 'holds' } });
     await ground.condition(kinds.snapshot, name, 'Complete', { status: 'True' });

@@ -9,7 +9,7 @@ import { POLICY } from '../../../src/operator/resources/labels.ts';
 import { type Prometheus, runScrapeJobs } from '../../e2e/company/prometheus.ts';
 import { pageOf } from '../../e2e/pages.ts';
 import { until } from '../../setup/until.ts';
-import { type Ground, kinds, type Plane, plane, small, volumeStore } from '../resources/plane.ts';
+import { createSettledPolicy, type Ground, kinds, type Plane, plane, small, volumeStore } from '../resources/plane.ts';
 
 const rules = parse(pageOf('charts/raftsman/files/monitoring/alerts.yaml'));
 const [ofService, { kubernetes_sd_configs: discovery, ...ofPods }] = [
@@ -36,7 +36,7 @@ async function createHealthyCluster(ground: Ground): Promise<void> {
   const backup = { clusterName: 'c', storeName: 'archives' };
   await ground.create(kinds.cluster, 'c', { ...small, storage: { size: '1Gi' }, replicas: 1 });
   await volumeStore(ground);
-  await ground.create(kinds.policy, 'p', { ...backup, schedule: '0 0 1 1 *' });
+  await createSettledPolicy(ground, 'p', { ...backup, schedule: '0 0 1 1 *' });
   await ground.create(kinds.snapshot, 'n', backup, { labels: { [POLICY]: 'p' } });
   await ground.condition(kinds.snapshot, 'n', 'Complete', { status: 'True' });
 }

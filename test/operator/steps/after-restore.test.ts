@@ -56,7 +56,7 @@ describe.each<[string, () => End | undefined]>([
       10: (world: World) => tell(world, { operation: undefined }),
       20: renew(3),
     };
-    expect(await taken(acts)).toEqual(['10 id-2', '20 id-3']);
+    expect(await taken(acts)).toEqual(['01 cafe', '10 id-2', '20 id-3']);
   });
 
   test('a suspended policy takes it when it is resumed', async () => {
@@ -66,19 +66,24 @@ describe.each<[string, () => End | undefined]>([
 
   test('it is taken again two minutes after it has failed', async () => {
     const fail = (world: World) => world.nodes.outcomes.set('p-29921885-save', failure);
-    expect(await taken({ 1: policy(), 2: fail, 5: renew(2) })).toEqual(['05 failed', '07 id-2']);
+    expect(await taken({ 1: policy(), 2: fail, 5: renew(2) })).toEqual(['01 cafe', '05 failed', '07 id-2']);
   });
 
   test('it gets the name of the next minute if this one has had a snapshot, and the schedule goes on', async () => {
     const acts = { 1: policy({ schedule: '*/10 * * * *' }), 10: renew(2) };
-    expect(await taken(acts, 25)).toEqual(['10 cafe', '11 id-2', '20 id-2']);
+    expect(await taken(acts, 25)).toEqual(['01 cafe', '10 cafe', '11 id-2', '20 id-2']);
   });
 
-  test('a scheduled snapshot of the new data makes it needless, and a new policy waits for its schedule', async () => {
+  test('a scheduled snapshot of the new data makes it needless', async () => {
     const pause = (suspend: boolean) => (world: World) => world.edit('RaftSnapshotPolicy', 'p', { spec: { suspend } });
     const acts = { 1: policy({ schedule: '10 * * * *' }), 2: pause(true), 5: renew(2), 15: pause(false) };
-    expect(await taken(acts)).toEqual(['15 id-2']);
-    expect(await taken({ 1: renew(2), 5: policy() })).toEqual([]);
+    expect(await taken(acts)).toEqual(['01 cafe', '15 id-2']);
+  });
+
+  test('a new policy takes one of a restored cluster, unless the store has its present data', async () => {
+    const byHand = (world: World) => world.apply(snapshotOf('by-hand'));
+    expect(await taken({ 1: byHand, 3: renew(2), 5: policy() })).toEqual(['01 cafe', '05 id-2']);
+    expect(await taken({ 1: renew(2), 3: byHand, 5: policy() })).toEqual(['03 id-2']);
   });
 
   const snapshots: Flow['acts'] = {

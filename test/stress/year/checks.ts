@@ -92,7 +92,7 @@ function checkRecovered(state: State, shown: Shown): void {
   const { home, far, lastDue, policy, keepDays } = state;
   const says = `HEALTH is ${shown.state}: ${shown.troubles.map(({ title, message }) => `${title} (${message})`).join('; ')}`;
   if (shown.state !== 'Healthy') throw new Violation(`recovered: no step has helped. ${says}`);
-  // A new policy begins at its first scheduled time.
+  // Times before the policy existed were never due.
   const due = lastDue > Date.parse(policy.metadata.creationTimestamp) ? lastDue : 0;
   if (
     ![...home.archives, ...far.archives].some(

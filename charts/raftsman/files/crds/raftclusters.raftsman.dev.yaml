@@ -7,7 +7,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "807"
+    raftsman.dev/extent: "808"
 spec:
   group: raftsman.dev
   names:
@@ -57,30 +57,10 @@ spec:
           jsonPath: .status.nextSnapshotTime
           description: The time when the next snapshot is due.
           priority: 1
-        - name: Alarm
-          type: string
-          jsonPath: .status.alarms[0].type
-          description: "An active alarm, such as NoSpace: writes are refused."
-          priority: 1
-        - name: Backed-Up
-          type: string
-          jsonPath: .status.conditions[?(@.type=="BackedUp")].status
-          description: "Whether the last snapshot of each of its policies succeeded. Empty: it has no policy."
-          priority: 1
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
           description: The time since the object was created.
-        - name: Quorum-Lost
-          type: string
-          jsonPath: .status.quorumLoss.message
-          description: "Which members are missing, and what to do. Empty: a majority serves, or may serve."
-          priority: 1
-        - name: Reason
-          type: string
-          jsonPath: .status.conditions[?(@.type=="Ready")].reason
-          description: The reason for Ready.
-          priority: 1
         - name: Progress
           type: string
           jsonPath: .status.conditions[?(@.type=="Progressing")].reason
@@ -96,20 +76,15 @@ spec:
           jsonPath: .status.version
           description: The version of the members.
           priority: 1
-        - name: Cluster-ID
-          type: string
-          jsonPath: .status.clusterId
-          description: The ID of the Raft cluster.
-          priority: 1
         - name: Operator
           type: string
           jsonPath: .status.operator
           description: The operator that manages the cluster.
           priority: 1
         - name: Size
-          type: integer
-          jsonPath: .status.sizeBytes
-          description: The size of the data in the largest member, in bytes.
+          type: string
+          jsonPath: .status['dataSize','sizeBytes']
+          description: The size of the data in the largest member.
           priority: 1
         - name: Why
           type: string
@@ -3206,6 +3181,10 @@ spec:
                   format: int64
                   minimum: 0
                   maximum: 9007199254740991
+                dataSize:
+                  description: The field sizeBytes for people, such as 12.5 MiB.
+                  type: string
+                  maxLength: 32
                 versions:
                   description: The number of keys and older versions that a member holds. For etcd, only keys count. Absent below 4 MiB of
                     data.

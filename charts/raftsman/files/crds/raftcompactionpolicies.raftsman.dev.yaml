@@ -43,10 +43,16 @@ spec:
           type: string
           jsonPath: .spec.suspend
           description: Whether the policy starts no new compactions.
+          priority: 1
         - name: Ready
           type: string
           jsonPath: .status.conditions[?(@.type=="Ready")].status
           description: Whether the policy is active.
+          priority: 1
+        - name: Reason
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Ready")].reason
+          description: Scheduled, or why the policy starts nothing.
         - name: Last-Success
           type: date
           jsonPath: .status.lastSuccessfulTime

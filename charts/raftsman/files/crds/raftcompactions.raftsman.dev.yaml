@@ -7,7 +7,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "43"
+    raftsman.dev/extent: "44"
 spec:
   group: raftsman.dev
   names:
@@ -44,9 +44,9 @@ spec:
           jsonPath: .status.compactedRevision
           description: The oldest revision that can still be read.
         - name: Reclaimed
-          type: integer
-          jsonPath: .status.reclaimedBytes
-          description: The space that was freed in all members together, in bytes.
+          type: string
+          jsonPath: .status['reclaimed','reclaimedBytes']
+          description: The space that was freed in all members together.
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
@@ -247,6 +247,10 @@ spec:
                   format: int64
                   minimum: 0
                   maximum: 9007199254740991
+                reclaimed:
+                  description: The field reclaimedBytes for people, such as 12.5 MiB.
+                  type: string
+                  maxLength: 32
                 disarmed:
                   description: "Whether the alarm NoSpace was ended. False: it had to stay, so members still refuse writes."
                   type: boolean

@@ -7,7 +7,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "185"
+    raftsman.dev/extent: "187"
 spec:
   group: raftsman.dev
   names:
@@ -43,10 +43,16 @@ spec:
           type: string
           jsonPath: .spec.suspend
           description: Whether the policy starts no new snapshots.
+          priority: 1
         - name: Ready
           type: string
           jsonPath: .status.conditions[?(@.type=="Ready")].status
           description: Whether the policy is active.
+          priority: 1
+        - name: Reason
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Ready")].reason
+          description: Scheduled, or why the policy starts nothing.
         - name: Last-Success
           type: date
           jsonPath: .status.lastSuccessfulTime
@@ -69,7 +75,6 @@ spec:
           type: date
           jsonPath: .metadata.creationTimestamp
           description: The time since the object was created.
-          priority: 1
         - name: Store
           type: string
           jsonPath: .spec.storeName
@@ -96,7 +101,7 @@ spec:
           description: The period whose changes may not be in the store yet.
         - name: Any-Moment-Since
           type: string
-          jsonPath: .status.changes.anyMomentSince
+          jsonPath: .status.changes['earliestMoment','anyMomentSince']
           description: The earliest moment that can be restored.
           priority: 1
         - name: Gaps
@@ -786,6 +791,10 @@ spec:
                   description: The last RaftSnapshot that was started.
                   type: string
                   maxLength: 253
+                firstSnapshotFor:
+                  description: The cluster and the store for which the policy has started a first snapshot, or has found one.
+                  type: string
+                  maxLength: 320
                 restoredClusterId:
                   description: The ID that a restore or a recovery last gave the cluster. The policy takes one extra snapshot for each
                     such ID.
@@ -1062,8 +1071,12 @@ spec:
                       type: string
                       maxLength: 32
                     anyMomentSince:
-                      description: "The earliest moment that can be restored. Every later one can be too, unless it lies in a gap. It counts
-                        from the last restore or recovery: earlier moments stay in the store for spec.changes.keepDays."
+                      description: The earliest moment since the last restore or recovery that can be restored. Every later one can be too,
+                        unless it lies in a gap.
+                      type: string
+                      format: date-time
+                    earliestMoment:
+                      description: The earliest moment that can be restored, also from before a restore.
                       type: string
                       format: date-time
                     earlier:

@@ -7,7 +7,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "91"
+    raftsman.dev/extent: "92"
 spec:
   group: raftsman.dev
   names:
@@ -49,9 +49,9 @@ spec:
           description: The revision of the data in the archive.
           priority: 1
         - name: Size
-          type: integer
-          jsonPath: .status.sizeBytes
-          description: The size of the archive, in bytes.
+          type: string
+          jsonPath: .status['size','sizeBytes']
+          description: The size of the archive.
         - name: Deleting
           type: string
           jsonPath: .status.conditions[?(@.type=="Deleting")].reason
@@ -307,6 +307,10 @@ spec:
                   format: int64
                   minimum: 0
                   maximum: 9007199254740991
+                size:
+                  description: The field sizeBytes for people, such as 12.5 MiB.
+                  type: string
+                  maxLength: 32
                 index:
                   description: The Raft index of the last log entry in the archive.
                   type: integer

@@ -7,7 +7,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "514"
+    raftsman.dev/extent: "516"
 spec:
   group: raftsman.dev
   names:
@@ -55,10 +55,10 @@ spec:
           type: date
           jsonPath: .metadata.creationTimestamp
           description: The time since the object was created.
-        - name: Bytes
-          type: integer
-          jsonPath: .status.archives.bytes
-          description: The size of these archives and of archived changes, in bytes.
+        - name: Size
+          type: string
+          jsonPath: .status.archives['size','bytes']
+          description: The size of these archives and of archived changes.
           priority: 1
         - name: Endpoint
           type: string
@@ -66,9 +66,9 @@ spec:
           description: The URL of the S3 server.
           priority: 1
         - name: Changes
-          type: integer
-          jsonPath: .status.archives.changesBytes
-          description: The size of archived changes, in bytes.
+          type: string
+          jsonPath: .status.archives['changesSize','changesBytes']
+          description: The size of archived changes.
           priority: 1
       schema:
         openAPIV3Schema:
@@ -2399,6 +2399,14 @@ spec:
                       format: int64
                       minimum: 0
                       maximum: 9007199254740991
+                    size:
+                      description: The field bytes for people, such as 12.5 MiB.
+                      type: string
+                      maxLength: 32
+                    changesSize:
+                      description: The field changesBytes for people, such as 12.5 MiB.
+                      type: string
+                      maxLength: 32
                     newestTime:
                       description: The time when the newest archive was taken.
                       type: string

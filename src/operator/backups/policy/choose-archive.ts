@@ -45,13 +45,16 @@ interface Due {
 function dueOf({ spec, status }: Live<RaftSnapshotPolicy>, now: Date): Due {
   const schedule = spec.verification?.schedule;
   if (schedule === undefined) return { now: true };
-  const last = status?.verification?.lastScheduleTime;
+  const { lastScheduleTime: last, nextScheduleTime: announced } = status?.verification ?? {};
   // Nothing was due before there was a schedule.
-  if (last === undefined || isAhead(new Date(last), now)) return { now: false, followed: timestamp(now), next: now };
+  const fresh = { now: false, followed: timestamp(now), next: now };
+  if (last === undefined || isAhead(new Date(last), now)) return fresh;
   try {
     const parsed = parseSchedule(schedule, spec.timeZone);
     const since = new Date(last);
     const due = latestDue(parsed, since, now);
+    // Only an edit changes the time that comes next. The new schedule counts from the edit.
+    if (due && announced && nextAfter(parsed, since)?.getTime() !== Date.parse(announced)) return fresh;
     const next = nextAfter(parsed, new Date(Math.max(since.getTime(), now.getTime())));
     return { now: due !== undefined, followed: due === undefined ? last : timestamp(due), next };
   } catch (error) {

@@ -52,6 +52,8 @@ export interface PolicyControllerOptions<P extends ScheduledPolicy, R extends Sc
     | 'full'
     | 'copies'
     | 'restoredClusterId'
+    | 'searchesSince'
+    | 'mayLackData'
     | 'restoreTimes'
     | 'space'
     | 'counted'

@@ -101,6 +101,10 @@ export interface PolicyObserved<P extends ScheduledPolicy, R extends ScheduledRu
    * held.
    */
   readonly restoredClusterId?: string | undefined;
+  /** Since when the store is ready, while archives from before its creation may still lack their RaftSnapshots. */
+  readonly searchesSince?: string | undefined;
+  /** The cluster may have started without data that the store has. */
+  readonly mayLackData?: boolean | undefined;
   /** The restores that people asked for, which may have changed the number of keys. */
   readonly restoreTimes?: readonly RestoreTime[];
   /** Absent until the operator has counted the cluster's keys. */

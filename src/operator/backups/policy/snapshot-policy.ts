@@ -17,6 +17,7 @@ import { timestamp } from '../../../api/timestamp.ts';
 import { DAY_MS } from '../../../base/time-units.ts';
 import { type Key, type KubeObject, keyBeside, keyOf, type Live } from '../../../kube/objects.ts';
 import { planSnapshotForChanges } from '../../changes/snapshot-for-changes.ts';
+import { mayHaveMissedData } from '../../rebuild/missed-data.ts';
 import { markExpired } from '../../resources/backups/archive-ownership.ts';
 import { findRestorable, judgeArchive, newestFirst, usesWithKey } from '../../resources/backups/restorable.ts';
 import { MADE_AT } from '../../resources/conditions/outcome.ts';
@@ -24,12 +25,15 @@ import { allClusters, anyCluster, byLabel, type Dependencies, selections } from 
 import { BASE, CLUSTER, COPIED_BY, FLEET, INTERIM, MANAGED_BY, POLICY, SCHEDULED_AT } from '../../resources/labels.ts';
 import { findDifference } from '../../resources/members/odd-members.ts';
 import { explainReadOnly, isFull, readySince, storeFor } from '../../resources/stores/store-readiness.ts';
+import { same } from '../../runtime/manifests.ts';
 import { type ControllerDefinition, type Watch, watch } from '../../runtime/runtime-types.ts';
 import { copiedBy, isBeingRestored } from '../snapshot/archive-readers.ts';
 import { failedWith } from '../snapshot/snapshot-status.ts';
+import { awaitedSince } from '../store/existing-archives.ts';
 import { listOfOtherWriters } from '../store/other-writers.ts';
 import { chooseArchive } from './choose-archive.ts';
 import { planCopies } from './copies-plan.ts';
+import { planFirstSnapshot } from './first-snapshot.ts';
 import { FleetQueues, waitOf, wokenBy } from './fleet-queue.ts';
 import { setFormerAside } from './former-cluster.ts';
 import { listHeld, planHolds } from './holds-plan.ts';
@@ -37,6 +41,7 @@ import { keptOf, toRetention } from './kept-runs.ts';
 import { listAfterDrops } from './key-drops.ts';
 import { awaitsKey, listStandIns, planMakeUp } from './make-up.ts';
 import { clusterWatch, findPolicyObstacle, policyController } from './policy-controller.ts';
+import { hasEnded } from './policy-failures.ts';
 import { no, type PolicyVerdict, yes } from './policy-status.ts';
 import type { ExtraRun, ObservedCopies, PolicyObserved, RunKind } from './policy-types.ts';
 import { listRestoreTimes } from './restore-times.ts';
@@ -77,7 +82,8 @@ export const snapshotRuns: RunKind<RaftSnapshotPolicy, RaftSnapshot> = {
     preferEarlier(
       chooseExtra(planMakeUp(observed, now, failures), snapshotForChanges(observed, now)),
       planSnapshotForFall(observed, now),
-    ),
+    ) ??
+    planFirstSnapshot(observed),
   steps: (observed, expired, now) => {
     const copying = planCopies(observed, expired, now);
     return [
@@ -152,7 +158,7 @@ function snapshotAfterRestore(observed: PolicyObserved<RaftSnapshotPolicy, RaftS
     [metadata.annotations?.[RESTORED_ID], status?.clusterId].includes(restoredClusterId),
   );
   return {
-    // A new policy begins at its first scheduled time, as for any other cluster.
+    // The restore may be long past when a policy is new. Then `planFirstSnapshot` decides.
     isDue: policy.status !== undefined && !isTaken,
     why: 'a restore or a recovery has replaced the data of the cluster',
     annotations: { [RESTORED_ID]: restoredClusterId, ...(policy.spec.changes && { [BASE]: 'true' }) },
@@ -319,7 +325,8 @@ export function snapshotPolicyController(deps: Dependencies): ControllerDefiniti
       kind: raftCluster,
       selector: own,
       keys: (cluster) => views.policies.cache.byIndex('cluster', keyOf(cluster)).map(keyOf),
-      changed: (before, after) => restoredIdOf(before) !== restoredIdOf(after),
+      changed: (before, after) =>
+        restoredIdOf(before) !== restoredIdOf(after) || !same(before.status?.firstStart, after.status?.firstStart),
     }),
     watch({
       kind: raftSnapshotStore,
@@ -327,7 +334,8 @@ export function snapshotPolicyController(deps: Dependencies): ControllerDefiniti
       keys: ofStore,
       changed: (before, after) =>
         findCondition(before.status?.conditions, 'Ready')?.reason !==
-        findCondition(after.status?.conditions, 'Ready')?.reason,
+          findCondition(after.status?.conditions, 'Ready')?.reason ||
+        before.status?.earlierArchives !== after.status?.earlierArchives,
     }),
     watch({
       kind: raftSnapshot,
@@ -340,7 +348,7 @@ export function snapshotPolicyController(deps: Dependencies): ControllerDefiniti
       selector: own,
       keys: (snapshot) =>
         views.policies.cache.byIndex('cluster', keyBeside(snapshot, snapshot.spec.clusterName)).map(keyOf),
-      changed: (before, after) => judgeArchive(before) !== judgeArchive(after),
+      changed: (before, after) => judgeArchive(before) !== judgeArchive(after) || hasEnded(before) !== hasEnded(after),
     }),
     watch({
       // A snapshot has ended: the next in the queue begins at once.
@@ -409,6 +417,8 @@ export function snapshotPolicyController(deps: Dependencies): ControllerDefiniti
         ),
         full,
         restoredClusterId: restoredIdOf(cluster),
+        searchesSince: store && awaitedSince(store) && readySince(store),
+        mayLackData: cluster && store && mayHaveMissedData(cluster, store),
         counted: deps.keys.of(clusterKey),
         deletionRuns: deps.changes.inStores(clusterKey).find(({ report }) => report?.deletionRuns)?.report
           ?.deletionRuns,

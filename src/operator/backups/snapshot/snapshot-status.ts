@@ -6,6 +6,7 @@ import { timestamp } from '../../../api/timestamp.ts';
 import type { ArchiveResult, JobProgress } from '../../../archives/contract/job-result.ts';
 import type { Live } from '../../../kube/objects.ts';
 import type { RunExplanation } from '../../resources/conditions/run-reasons.ts';
+import { formatSize } from '../../resources/words/units.ts';
 
 export interface SnapshotFacts {
   readonly startedAt?: Date;
@@ -45,7 +46,9 @@ export function snapshotStatus(
     ...('lockedUntil' in facts ? { lockedUntil: lockedUntil && timestamp(lockedUntil) } : {}),
     ...(clusterId === undefined ? {} : { clusterId }),
     ...(failureCode === undefined ? {} : { failureCode }),
-    ...(result ? { key: result.key, sizeBytes: result.sizeBytes, ...archiveFacts(result) } : {}),
+    ...(result
+      ? { key: result.key, sizeBytes: result.sizeBytes, size: formatSize(result.sizeBytes), ...archiveFacts(result) }
+      : {}),
     ...(result?.memberId && { memberId: result.memberId }),
     ...(result?.isKubernetes && { kubernetes: true }),
     ...(result?.kubernetesId && { kubernetesId: result.kubernetesId }),

@@ -19,7 +19,7 @@ import type { Live } from '../../../kube/objects.ts';
 import { MADE_AT, OUTCOME, outcomeOf, provenOutcome } from '../../resources/conditions/outcome.ts';
 import type { Dependencies } from '../../resources/dependencies.ts';
 import { FOUND_BY, POLICY, SCHEDULED_AT } from '../../resources/labels.ts';
-import { counted } from '../../resources/words/units.ts';
+import { counted, formatSize } from '../../resources/words/units.ts';
 import { runName } from '../../schedule/index.ts';
 import { planSearch } from './earlier-search.ts';
 
@@ -177,6 +177,7 @@ function statusOf(
     progress: { percent: 100, bytes: sizeBytes, totalBytes: sizeBytes },
     key,
     sizeBytes,
+    size: formatSize(sizeBytes),
     ...(record?.lockedUntil && { lockedUntil: record.lockedUntil }),
   };
 }

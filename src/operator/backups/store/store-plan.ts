@@ -32,6 +32,7 @@ import {
   withSecretName,
 } from '../../resources/stores/store-readiness.ts';
 import { describeFault, describeVersions, withFullStoreCure } from '../../resources/stores/trial-words.ts';
+import { formatSize } from '../../resources/words/units.ts';
 import { inShort, note, warning } from '../../runtime/event-words.ts';
 import { same } from '../../runtime/manifests.ts';
 import type { Sightings } from './archive-marks.ts';
@@ -193,7 +194,8 @@ export function archivesOf(sums: Sums, { status }: RaftSnapshotStore): RaftSnaps
   return {
     count,
     bytes: bytes + changesBytes,
-    ...(changesBytes > 0 && { changesBytes }),
+    size: formatSize(bytes + changesBytes),
+    ...(changesBytes > 0 && { changesBytes, changesSize: formatSize(changesBytes) }),
     ...(newest ? { newestTime: timestamp(newest) } : {}),
   };
 }

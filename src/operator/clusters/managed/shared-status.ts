@@ -151,8 +151,8 @@ export function worthWriting(
 ): { toWrite?: RaftClusterStatus; waitMs?: number } {
   const old = cluster.status;
   if (same(old, status)) return {};
-  const { revision, index, sizeBytes, versions, versionsPercent, heapBytes, term } = old ?? {};
-  const figures = { revision, index, sizeBytes, versions, versionsPercent, heapBytes, term };
+  const { revision, index, sizeBytes, dataSize, versions, versionsPercent, heapBytes, term } = old ?? {};
+  const figures = { revision, index, sizeBytes, dataSize, versions, versionsPercent, heapBytes, term };
   if ((old?.revision ?? old?.index) === undefined || !same(old, { ...status, ...figures })) return { toWrite: status };
   const waitMs = (revisionWrittenAt ?? 0) + REVISION_EVERY_MS - now.getTime();
   return waitMs <= 0 ? { toWrite: status } : { waitMs };
@@ -230,6 +230,10 @@ function reportTroubles(
   const certificates = now('CertificatesReady');
   if (certificates?.status === 'False' && certificates.reason !== was('CertificatesReady')?.reason)
     events.push(warning(certificates.reason, 'WatchCertificates', certificates.message));
+  // Any other trouble of backups has an event on its store or its snapshot.
+  const backedUp = now('BackedUp');
+  if (after.formed && backedUp?.reason === 'StoreNotFound' && was('BackedUp')?.reason !== backedUp.reason)
+    events.push(warning(backedUp.reason, 'WatchBackups', backedUp.message));
   const undersized = now('Undersized');
   if (undersized && undersized.reason !== was('Undersized')?.reason)
     events.push(warning(undersized.reason, 'WatchMembers', undersized.message));

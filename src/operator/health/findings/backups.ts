@@ -4,13 +4,14 @@ import type { AnyCluster } from '../../../api/cluster.ts';
 import { type Condition, findCondition, isTrue } from '../../../api/conditions.ts';
 import type { AnySnapshotPolicy, RaftSnapshotPolicy } from '../../../api/policy.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
-import { SKIP_SNAPSHOTS } from '../../resources/labels.ts';
+import { troubleOf } from '../../resources/backups/cluster-backups.ts';
+import { declaredNameOf, SKIP_SNAPSHOTS } from '../../resources/labels.ts';
 import { kubectlCommand, namedAs, pluginCommand } from '../cluster-state.ts';
 import type { Trouble } from '../finding.ts';
 import { describeKeyDrops } from '../key-drop-words.ts';
 import { KEYS_DROPPED_FINDING } from '../missing-keys.ts';
 import { nameWithKind, type Own, type Related } from '../related.ts';
-import { blameStoresOf } from '../store-troubles.ts';
+import { blameStoresOf, MISSING_STORE_CURE, nameMissingStore } from '../store-troubles.ts';
 import { CHANGING, defineFinding, defineTrouble, NEEDS_YOU, NOTE } from './entry.ts';
 
 export const backupLost = defineTrouble({
@@ -71,17 +72,21 @@ export const backupsFail = defineTrouble({
   manual: 'The snapshots of a policy fail.',
   describe(cluster: AnyCluster, { reason, message }: Condition, policies: readonly AnySnapshotPolicy[]) {
     const title = cluster.status?.lastSnapshot ? 'Backups fail' : 'No backup: snapshots fail';
-    const listStores = listStoresCommand(cluster);
-    if (reason === 'StoreNotFound') {
-      const cure = "Apply the store's manifest again, or name one of these in the policy:";
-      return { title, message: `${message}. ${cure}`, command: listStores };
-    }
-    const command = reason === 'StoreNotReady' ? listStores : pluginCommand('logs', namedAs(cluster));
+    const lacking = policies.find((policy) => !policy.spec.suspend && troubleOf(policy)?.reason === 'StoreNotFound');
+    if (reason === 'StoreNotFound' && lacking)
+      return {
+        title: `${nameLack(cluster, 'Backups fail')}. ${nameMissingStore(lacking.spec.storeName)}`,
+        message: `${message}. ${MISSING_STORE_CURE}:`,
+        command: kubectlCommand('edit', lacking.kind, { ...namedAs(lacking), name: declaredNameOf(lacking) }),
+      };
+    const isOfStore = ['StoreNotFound', 'StoreNotReady'].includes(reason);
+    const command = isOfStore ? listStoresCommand(cluster) : pluginCommand('logs', namedAs(cluster));
     return { title, message, command, ...blameStoresOf(policies, message) };
   },
 });
 
-const nameLack = ({ status }: AnyCluster) => (status?.lastSnapshot ? 'The backup is overdue' : 'No backup');
+const nameLack = ({ status }: AnyCluster, words = 'The backup is overdue') =>
+  status?.lastSnapshot ? words : 'No backup';
 
 export const backupOverdue = defineTrouble({
   id: 'BackupOverdue',

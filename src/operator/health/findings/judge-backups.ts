@@ -3,8 +3,9 @@
 import { CHANGES_ARCHIVED } from '../../../api/changes.ts';
 import { type AnyCluster, hibernates } from '../../../api/cluster.ts';
 import { type Condition, findCondition } from '../../../api/conditions.ts';
+import { isFleet } from '../../../api/policy.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
-import { BACKUP_LOST, isRestored, troubleOf } from '../../resources/backups/cluster-backups.ts';
+import { awaitsFirstSnapshot, BACKUP_LOST, isRestored, troubleOf } from '../../resources/backups/cluster-backups.ts';
 import { findRestorable, judgeArchive, lacksKey, newestFirst } from '../../resources/backups/restorable.ts';
 import { isLasting, SKIP_SNAPSHOTS } from '../../resources/labels.ts';
 import { STORE_READ_ONLY } from '../../resources/stores/store-readiness.ts';
@@ -48,18 +49,21 @@ export function findBackupLack(
 }
 
 /**
- * A policy takes a snapshot at once after a restore, and for its changes to build on. It first waits for the pod that
- * archives them.
+ * A policy takes its first snapshot at once, one after a restore, and one for its changes to build on. It first waits
+ * for the pod that archives them.
  */
 function owesSnapshot(policy: Policy, cluster: AnyCluster, patience: Patience): boolean {
   if (policy.kind !== 'RaftSnapshotPolicy' || policy.spec.suspend) return false;
   const { clusterId, conditions } = cluster.status ?? {};
   const { reason = '', lastTransitionTime } = findCondition(policy.status?.conditions, CHANGES_ARCHIVED) ?? {};
   const isOwed =
+    (!isFleet(policy) && awaitsFirstSnapshot(policy)) ||
     ['Starting', 'NeedsSnapshot'].includes(reason) ||
     (isRestored(cluster) && policy.status?.restoredClusterId !== clusterId);
   const servesSince = findCondition(conditions, 'Available')?.lastTransitionTime;
-  return isOwed && !patience.hasRunOut(limitsMs.step, servesSince, lastTransitionTime);
+  return (
+    isOwed && !patience.hasRunOut(limitsMs.step, servesSince, lastTransitionTime, policy.metadata.creationTimestamp)
+  );
 }
 
 function findFailure(cluster: AnyCluster, backedUp: Condition, all: Related['policies']): Trouble | undefined {

@@ -12,7 +12,7 @@ import { kubectlCommand, namedAs, pluginCommand, spelledOut } from '../cluster-s
 import type { Finding } from '../finding.ts';
 import { limitsMs, type Patience } from '../patience.ts';
 import { nameWithKind, type Related } from '../related.ts';
-import { blameStore } from '../store-troubles.ts';
+import { blameStore, nameMissingStore } from '../store-troubles.ts';
 import { spanWords } from '../time-words.ts';
 import { findWithStatus, quoteCondition, readCondition } from './conditions.ts';
 import { CHANGING, defineFinding, defineTrouble, NEEDS_YOU, NOTE } from './entry.ts';
@@ -74,7 +74,8 @@ export const standstill = defineTrouble({
     const store = stores.find((store) => !isReadable(store) && nameWithKind(store) === about);
     const stuck = `It is stuck: ${change.title.toLowerCase()} for over ${spanWords(limitMs)}`;
     return {
-      title: storeTitles[reason] ?? stuck,
+      title:
+        reason === 'StoreNotFound' && about ? nameMissingStore(about.split('/')[1]!) : (storeTitles[reason] ?? stuck),
       command: pluginCommand('logs', namedAs(cluster)),
       ...(store && { ...blameStore(cluster, store.metadata.name), about: nameWithKind(store) }),
       ...readCondition(cluster, { type, message }),

@@ -56,6 +56,14 @@ export function lastSnapshot(observed: Observed, clusterId: string | undefined):
 export const isRestored = ({ status }: { readonly status?: RaftClusterStatus }): boolean =>
   status?.restoredFrom !== undefined || (status?.pastRestores ?? []).length > 0;
 
+export const describeTarget = ({ spec }: RaftSnapshotPolicy): string => `${spec.clusterName}/${spec.storeName}`;
+
+/** A policy that has run without this record, as under an earlier release, needs no first snapshot. */
+export function awaitsFirstSnapshot(policy: RaftSnapshotPolicy): boolean {
+  const { firstSnapshotFor, lastScheduleTime } = policy.status ?? {};
+  return firstSnapshotFor === undefined ? lastScheduleTime === undefined : firstSnapshotFor !== describeTarget(policy);
+}
+
 export function nextSnapshot(observed: Observed): string | undefined {
   return policiesOf(observed)
     .flatMap(({ status }) => status?.nextScheduleTime ?? [])

@@ -2,6 +2,8 @@
  * Metrics of the changes that a policy archives. Nothing counts as at risk while it is suspended, or its cluster
  * hibernates or is gone.
  */
+
+import { findEarliestMoment } from '../../health/changes-words.ts';
 import type { ChangesRow } from '../../health/shown.ts';
 import { type Measure, secondsOf } from './measures.ts';
 
@@ -24,6 +26,6 @@ export const changesMeasures: readonly Measure<ChangesRow>[] = [
   {
     name: 'raftsman_changes_earliest_moment_timestamp_seconds',
     help: 'The earliest moment that can be restored from archived changes. Absent: they have no snapshot to build on yet.',
-    of: ({ anyMomentSince }) => secondsOf(anyMomentSince),
+    of: (row) => secondsOf(row.anyMomentSince && findEarliestMoment(row)),
   },
 ];

@@ -4,6 +4,7 @@ import { raftSnapshot } from '../../../api/kinds.ts';
 import {
   explainNoMoment,
   explainRisk,
+  findEarliestMoment,
   formatMissing,
   formatRisk,
   isOverLimit,
@@ -342,8 +343,8 @@ function nextLines({ upcoming, keptAside }: Shown, now: number, screen: Surface)
 }
 
 function changesLines(changes: ChangesRow, now: number, screen: Pick<Screen, 'columns' | 'toned'>): string[] {
-  const { anyMomentSince, earlier = [], gapCount = 0, gaps } = changes;
-  const earliest = earlier[0]?.from ?? anyMomentSince;
+  const { gapCount = 0, gaps } = changes;
+  const earliest = findEarliestMoment(changes);
   const at = (time: string) => formatTime(Date.parse(time));
   const lines = (...rows: string[][]) =>
     explained(

@@ -17,7 +17,7 @@ import type { ListSelection } from '../../../kube/contract.ts';
 import { TransportError } from '../../../kube/errors.ts';
 import { keyBeside, keyOf } from '../../../kube/objects.ts';
 import { chooseChanges } from '../../../operator/health/changes-row.ts';
-import { formatRisk, formatSnapshotRisk } from '../../../operator/health/changes-words.ts';
+import { findEarliestMoment, formatRisk, formatSnapshotRisk } from '../../../operator/health/changes-words.ts';
 import { byUrgency } from '../../../operator/health/cluster-state.ts';
 import { operatorAway } from '../../../operator/health/findings/operator.ts';
 import { type ClusterDetails, type ClusterRow, describeState } from '../../../operator/health/shown.ts';
@@ -138,7 +138,7 @@ function formatRows(session: Session, rows: readonly Row[]): string[] {
   const { now } = session;
   const ofChanges: ListColumn<Row>[] = [
     { head: 'AT RISK', cell: (row) => (row.changes ? formatRisk(row.changes) : formatSnapshotRisk(row)) },
-    { head: 'ANY MOMENT SINCE', cell: ({ changes }) => changes?.anyMomentSince, isWide: true },
+    { head: 'ANY MOMENT SINCE', cell: ({ changes }) => changes && findEarliestMoment(changes), isWide: true },
     { head: 'GAPS', cell: ({ changes }) => changes?.gapCount, isWide: true },
   ];
   return formatList(session, rows, [

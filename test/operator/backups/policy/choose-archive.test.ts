@@ -100,6 +100,20 @@ describe('on a schedule', () => {
     expect(due.said?.lastScheduleTime).toBe('2026-11-22T02:00:00Z');
     expect(at('2026-11-22T02:02:00Z', '2026-11-22T02:00:00Z', taken(1, 'True')).chosen).toBeUndefined();
   });
+
+  test.each([
+    ['an edited schedule counts from the edit', '0 9 * * *', undefined],
+    ['a time that the operator has missed is made up for', '0 15 * * *', 'n1'],
+  ])('%s', (_, schedule, wanted) => {
+    const look = (spec: string, status: PolicyVerification | undefined, time: string) =>
+      choose(policyOf({ verification: { schedule: spec } }, { verification: status }), [taken(1)], new Date(time));
+    const before = look('0 15 * * *', { lastScheduleTime: '2026-11-21T15:00:00Z' }, '2026-11-22T08:00:00Z');
+    const after = look(schedule, before.said, '2026-11-22T16:00:00Z');
+    expect(after.chosen).toBe(wanted);
+    const settled = look(schedule, after.said, '2026-11-22T16:00:01Z');
+    expect(settled.chosen).toBeUndefined();
+    expect(look(schedule, settled.said, '2026-11-23T15:00:00Z').chosen).toBe('n1');
+  });
 });
 
 test('a time in the future, from a wrong clock, does not count as a proof and delays none', () => {

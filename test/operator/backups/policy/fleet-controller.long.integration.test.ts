@@ -87,9 +87,7 @@ test('twenty clusters have their snapshots, eight at a time, and the policy summ
       (await client.listAll(kinds.policy, { namespace, labelSelector: 'raftsman.dev/fleet=nightly' })).items;
     await until(async () => (await policyOf()).status?.clusters?.matching === 20 && (await parts()).length === 20);
 
-    // From now on a run is due every minute, and the next one soon.
-    clock.toTheMinute();
-    await client.patch(kinds.policy, { namespace, name: 'nightly' }, { spec: { schedule: '* * * * *' } });
+    // Each cluster gets its first snapshot.
     const all = new Map<string, Live<RaftSnapshot>>();
     await until(async () => {
       const { items } = await client.listAll(kinds.snapshot, { namespace });

@@ -135,8 +135,7 @@ afterAll(() => {
 
 test('a free place is used at once: a hundred snapshots take little longer than ten places need', async () => {
   const [clusters, places] = [100, 10];
-  const run = operator(clusters, { schedule: '15 2 * * *', maxConcurrent: places });
-  await run.clock.advance(minuteMs);
+  const run = operator(clusters, { schedule: '@yearly', maxConcurrent: places });
   const needed = (clusters / places) * takesMs;
   await run.clock.advance(1.1 * needed);
   run.stop();
@@ -146,6 +145,7 @@ test('a free place is used at once: a hundred snapshots take little longer than 
 
 test('a policy that waits for its turn reports it, and when its next snapshot is due', async () => {
   const run = operator(3, { schedule: '*/15 * * * *', maxConcurrent: 1 });
+  // The first snapshots end before the scheduled time.
   await run.clock.advance(minuteMs + 5_000);
   const said = run.parts().map(({ status }) => findCondition(status?.conditions, 'Ready')?.reason);
   run.stop();
@@ -160,6 +160,7 @@ test('a change in the status of one policy does not lead to a comparison of the 
   expect(before).toBe(50);
   await run.clock.advance(2 * minuteMs);
   run.stop();
-  expect(run.taken).toBe(50);
+  // The first snapshot of each cluster, and a scheduled one.
+  expect(run.taken).toBe(2 * 50);
   expect(run.compared).toBe(before);
 });

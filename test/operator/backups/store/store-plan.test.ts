@@ -67,7 +67,7 @@ describe('a RaftSnapshotStore', () => {
   test('shows its contents until the next count', () => {
     const contents = { count: 2, bytes: 9, pages: 1, newest: now };
     const status = statusOf({ ...ready, contents });
-    expect(status?.archives).toEqual({ count: 2, bytes: 9, newestTime: '2026-11-22T02:14:00Z' });
+    expect(status?.archives).toEqual({ count: 2, bytes: 9, size: '9 bytes', newestTime: '2026-11-22T02:14:00Z' });
     const later = statusOf({ ...ready, notes: ['new'] }, { ...storeOf(), status });
     expect(later?.archives).toEqual(status?.archives);
   });

@@ -126,7 +126,7 @@ test('the archives of twenty clusters are proven; one is damaged in the bucket, 
       const labels = { team: 'shop' };
       const external = { engine: 'Embedded', endpoints: [member!.clientUrl] };
       for (const name of clusters) await ground.create(kinds.cluster, name, { external }, { labels });
-      const policy = { clusterSelector: { matchLabels: labels }, storeName: 'archives', schedule: cron(0) };
+      const policy = { clusterSelector: { matchLabels: labels }, storeName: 'archives', schedule: '0 0 29 2 *' };
       const verification = { schedule: cron(1, 2) };
       await ground.create(kinds.policy, 'nightly', { ...policy, verification });
       const snapshots = async () => (await client.listAll(kinds.snapshot, { namespace })).items;
@@ -152,7 +152,6 @@ test('the archives of twenty clusters are proven; one is damaged in the bucket, 
         return found.map(({ spec }) => spec.clusterName).sort();
       };
       const isComplete = (_: unknown, { status }: Live<RaftSnapshot>) => isTrue(status?.conditions, 'Complete');
-      await become(0);
       await until(async () => (await saidOf(isComplete)).length === clusters.length);
       expect(await saidOf(isComplete)).toEqual(clusters);
 

@@ -9,7 +9,15 @@ import type { Live, Manifest, ResourceType } from '../../../../src/kube/objects.
 import { POLICY, VERIFIED_SNAPSHOT, VERIFY } from '../../../../src/operator/resources/labels.ts';
 import { until } from '../../../setup/until.ts';
 import { clientOf, put } from '../../resources/data.ts';
-import { createClaim, type Ground, kinds, type Plane, plane, small } from '../../resources/plane.ts';
+import {
+  createClaim,
+  createSettledPolicy,
+  type Ground,
+  kinds,
+  type Plane,
+  plane,
+  small,
+} from '../../resources/plane.ts';
 
 const resourceQuotas: ResourceType<Manifest> = {
   group: '',
@@ -101,7 +109,7 @@ test('a policy proves its archive by a temporary cluster, once there is room for
       storage: { storageClassName: await createClass(ground, 'Delete') },
       expect: [{ key: 'first' }, { prefix: 'pods/', atLeast: 2 }],
     };
-    await ground.create(kinds.policy, 'p', { ...order, schedule: '@yearly', verification });
+    await createSettledPolicy(ground, 'p', { ...order, schedule: '@yearly', verification });
     await ground.create(kinds.snapshot, 'n', order, { labels: { [POLICY]: 'p' } });
 
     const verified = (one: Live<RaftSnapshot> | undefined) => findCondition(one?.status?.conditions, 'Verified');

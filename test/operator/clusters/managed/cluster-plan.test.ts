@@ -519,6 +519,15 @@ describe('a formed cluster', () => {
     expect(said({ lastScheduleTime })).toMatchObject({ status: 'False', reason: 'NoSnapshotYet' });
   });
 
+  test('a store that does not exist gets one event on the cluster', () => {
+    const policies = [policyOf({}, { conditions: [condition('Ready', 'False', 'StoreNotFound')] })];
+    const observed = { ...settledStatus(running()), policies };
+    const listReasons = (one: typeof observed) =>
+      planCluster(one, now).actions.flatMap((action) => (action.kind === 'event' ? [action.event.reason] : []));
+    expect(listReasons(observed)).toEqual(['StoreNotFound']);
+    expect(listReasons({ ...settledStatus(observed), policies })).toEqual([]);
+  });
+
   test('the condition BackedUp is removed with the last policy', () => {
     const observed = settledStatus({ ...running(), policies: [policyOf()] });
     expect(findCondition(observed.cluster.status?.conditions, 'BackedUp')?.status).toBe('Unknown');

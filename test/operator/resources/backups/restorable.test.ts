@@ -119,11 +119,17 @@ describe('the moments of a paused policy', () => {
 test("changes count in a store's size, and those of a cluster at rest cause no write", () => {
   const sums = { count: 1, bytes: 853 };
   const archives = archivesOf({ ...sums, changesBytes: 24e6 }, storeOf());
-  expect(archives).toEqual({ count: 1, bytes: 24_000_853, changesBytes: 24e6 });
+  expect(archives).toEqual({
+    count: 1,
+    bytes: 24_000_853,
+    size: '22.9 MiB',
+    changesBytes: 24e6,
+    changesSize: '22.9 MiB',
+  });
   const store = { ...storeOf(), status: { archives } };
   expect(archivesOf({ ...sums, changesBytes: 24e6 + 900 }, store)).toEqual(archives);
   expect(archivesOf(sums, store)).toEqual(archives);
-  expect(archivesOf({ ...sums, changesBytes: 0 }, store)).toEqual(sums);
+  expect(archivesOf({ ...sums, changesBytes: 0 }, store)).toEqual({ ...sums, size: '853 bytes' });
 });
 
 test('`snapshots` says how to accept a loss, and how to hand over the snapshots of a renamed policy', () => {

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { explainSilence } from '../../../../src/operator/heartbeat/heartbeat-plan.ts';
 import { everythingOf } from '../../resources/data.ts';
-import { type Ground, kinds, type Plane, plane, volumeStore } from '../../resources/plane.ts';
+import { createSettledPolicy, type Ground, kinds, type Plane, plane, volumeStore } from '../../resources/plane.ts';
 import { last, restore } from '../changes/archiving.ts';
 import { automatic, change, into, loseCluster, ready, snapshot, waits, write } from './losing.ts';
 
@@ -23,7 +23,7 @@ test.concurrent('after a move to another store, the later data come back, also a
     await ready(ground);
     await write(ground, 'before the move');
     await snapshot(ground, 'before');
-    await ground.create(kinds.policy, 'p', { ...policy, storeName: 'second' });
+    await createSettledPolicy(ground, 'p', { ...policy, storeName: 'second' });
     for (const round of ['moved', 'restored']) {
       const data = await write(ground, round);
       await snapshot(ground, round, 'second');

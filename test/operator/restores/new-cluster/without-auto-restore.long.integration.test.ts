@@ -91,6 +91,10 @@ test.concurrent('a policy that comes too late reports the missed data, and the p
     await ground.create(kinds.policy, 'p', policy);
     const told = await ground.until(kinds.cluster, 'c', (cluster) => cluster?.status?.firstStart?.missed !== undefined);
     expect(told!.status!.health).toMatchObject({ state: 'NeedsYou', summary: 'A store has data that it lacks' });
+    // A first snapshot would make the empty cluster the newest in the store.
+    expect(
+      (await ground.condition(kinds.policy, 'p', 'Ready', { status: 'True' })).status?.lastSnapshotName,
+    ).toBeUndefined();
     const [, clusterId] = /--cluster-id (\w+)/.exec(told!.status!.health!.command!)!;
     const source = { moment: { clusterName: 'c', storeName: 's', last: true, clusterId } };
     expect(await restore(ground, 'back', source, into)).toMatchObject({ reason: 'Succeeded' });

@@ -208,7 +208,7 @@ function waitForStore(waiting: Waiting, store: SilentStore, offers: readonly Off
     reason === 'StoreNotListed'
       ? `no member starts until RaftSnapshotStore "${name}" tells whether it has a backup: ${cause}. The operator tries again`
       : `${cause}. No member starts until that store tells whether it has a backup, since ${field} names it`;
-  const about = reason === 'StoreNotReady' ? `RaftSnapshotStore/${name}` : undefined;
+  const about = reason === 'StoreNotListed' ? undefined : `RaftSnapshotStore/${name}`;
   if (offers.length === 0) return { blocked: toProgress(reason, offerRepair(waiting.cluster, why, store), about) };
   return askPerson(
     waiting,

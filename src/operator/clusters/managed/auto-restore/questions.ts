@@ -3,6 +3,7 @@ import type { Advice } from '../../../../api/advice.ts';
 import type { RaftCluster } from '../../../../api/cluster.ts';
 import { describeStoreCommand, kubectlCommand, namedAs, pluginCommand } from '../../../health/cluster-state.ts';
 import { restoreLastCommand, startEmptyCommand } from '../../../health/first-start-words.ts';
+import { MISSING_STORE_CURE } from '../../../health/store-troubles.ts';
 import type { Offer, SilentStore } from '../../../rebuild/choose-backup.ts';
 import { type Advised, advise } from '../../../resources/conditions/advice.ts';
 
@@ -39,14 +40,19 @@ export const offerShortcut = (cluster: RaftCluster, why: string, offer: Offer): 
   advise(`${why}. ${EARLIER}. To restore now`, restoreLastCommand(cluster, offer));
 
 /** For a silent store, while no other has a backup. An empty start would give up data that it may have. */
-export function offerRepair(cluster: RaftCluster, why: string, { name, silence }: SilentStore): Advised {
+export function offerRepair(cluster: RaftCluster, why: string, { name, policyName, silence }: SilentStore): Advised {
   const named = namedAs(cluster);
   const store = { ...named, name };
   if (silence.isRefused)
     return advise(`${why}. To change the store`, kubectlCommand('edit', 'RaftSnapshotStore', store));
   switch (silence.reason) {
-    case 'StoreNotFound':
-      return advise(`${why}. To list the stores`, `kubectl get raftsnapshotstores -n ${named.namespace}`);
+    case 'StoreNotFound': {
+      const kind = policyName ? 'RaftSnapshotPolicy' : 'RaftCluster';
+      return advise(
+        `${why}. ${MISSING_STORE_CURE}`,
+        kubectlCommand('edit', kind, { ...named, name: policyName ?? named.name }),
+      );
+    }
     case 'StoreNotReady':
       return advise(`${why}. To look at the store`, describeStoreCommand(store));
     case 'StoreNotListed':
