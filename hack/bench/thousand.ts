@@ -331,9 +331,11 @@ async function snapshots(scene: Scene, operator: OperatorProcess, group: Group):
         storeName: 'archives',
         schedule: `${due.getUTCMinutes()} ${due.getUTCHours()} * * *`,
         timeZone: 'UTC',
+        suspend: true,
       },
     } as never);
-    if (scale.due === 'atOnce') await dateBack(scene, group, due);
+    await prepareParts(scene, group, due);
+    await client.patch(types.policy, { namespace, name: group }, { spec: { suspend: false } });
     await until('the first snapshot is due', () => life.size > 0, { withinMs: scale.patienceMs });
     const [spent, began] = [processorMicroseconds(operator.pid), performance.now()];
     const ended = () => [...life.values()].filter(({ to }) => to !== undefined).length;
@@ -351,10 +353,10 @@ async function snapshots(scene: Scene, operator: OperatorProcess, group: Group):
 }
 
 /**
- * Makes the policies of a group's clusters older than the minute of `due`. Only the stand-in lets a client change that
- * time.
+ * Keeps the policies of a group's clusters from taking a first snapshot, so that only the scheduled one is measured.
+ * With `atOnce`, it makes them older than the minute of `due`. Only the stand-in lets a client change that time.
  */
-async function dateBack({ client, scale }: Scene, group: Group, due: Date): Promise<void> {
+async function prepareParts({ client, scale }: Scene, group: Group, due: Date): Promise<void> {
   const parts = await until(
     'each cluster has its policy',
     async () => {
@@ -365,6 +367,10 @@ async function dateBack({ client, scale }: Scene, group: Group, due: Date): Prom
     { withinMs: scale.patienceMs },
   );
   const creationTimestamp = new Date(due.getTime() - 120_000).toISOString();
-  for (const { metadata } of parts)
-    await client.patch(types.policy, { namespace, name: metadata.name }, { metadata: { creationTimestamp } });
+  for (const { metadata, spec } of parts) {
+    const ref = { namespace, name: metadata.name };
+    const status = { firstSnapshotFor: `${spec.clusterName}/${spec.storeName}` };
+    await client.patch(types.policy, ref, { status }, { subresource: 'status' });
+    if (scale.due === 'atOnce') await client.patch(types.policy, ref, { metadata: { creationTimestamp } });
+  }
 }

@@ -233,7 +233,7 @@ describe('a store', () => {
       await ground.create(kinds.store, 'bucket', bucketAt(endpoint));
       await until(async () => (await ground.events('bucket')).includes('ArchivesElsewhere'));
       const store = await ground.until(kinds.store, 'bucket', (one) => one?.status?.earlierArchives === 'Returned');
-      expect(store?.status?.archives).toEqual({ count: 0, bytes: 0 });
+      expect(store?.status?.archives).toEqual({ count: 0, bytes: 0, size: '0 bytes' });
     }));
 
   test('gets no keys of a Secret for another purpose, and no disk of a member', () =>

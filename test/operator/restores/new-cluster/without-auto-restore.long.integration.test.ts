@@ -107,7 +107,7 @@ test.concurrent('on the first day it waits only for its store, and a cluster tha
     await ground.create(kinds.policy, 'p', policy);
     await ground.create(kinds.cluster, 'c', roomy);
     const { conditions } = await waits(ground, 'StoreNotFound');
-    expect(findCondition(conditions, 'Ready')!.message).toContain('kubectl get raftsnapshotstores');
+    expect(findCondition(conditions, 'Ready')!.message).toContain('kubectl edit raftsnapshotpolicy p');
     await volumeStore(ground, 's');
     expect((await ready(ground)).status!.firstStart?.stores).toMatchObject([{ name: 's' }]);
     const data = await write(ground, 'first');
