@@ -100,6 +100,8 @@ export const reasons: Vocabulary['reasons'] = {
       'The snapshot before an update, or before new disks, failed, so no member was replaced. Fix what the message names.',
     EngineInvalid:
       'Members cannot run what `spec.engine` asks for, and keep what they have. Correct the field that the message names.',
+    UpdateRefused:
+      'Kubernetes has refused the new pod of a member, so that member runs with its earlier settings. Correct the spec. Or remove the cause, and [restart the members](../run/updates.md#restarting-members).',
     VersionRefused:
       'Members cannot [change to this version](../run/updates.md#versions-of-etcd). They keep theirs, or do not start on retained disks. Set `spec.engine` as the message says.',
     DiskCannotGrow:

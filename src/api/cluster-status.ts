@@ -83,6 +83,19 @@ const operatorUpdate = Type.Object(
   { description: 'The progress of the last operator update that replaced members of this cluster.' },
 );
 
+const lastTemplate = Type.Object(
+  {
+    checksum: text('Its checksum.', 64),
+    refusal: Type.Optional(
+      Type.Object(
+        { update: text('An identifier of the update.', 64), message: text('The refusal.', 2048) },
+        { description: 'Set if Kubernetes has refused a pod of the update. New pods then get this template again.' },
+      ),
+    ),
+  },
+  { description: "The members' pod template from before the present update. The cluster's ConfigMap holds it." },
+);
+
 const alarm = Type.Object(
   {
     type: choice(
@@ -368,6 +381,7 @@ export const clusterStatus = Type.Object(
     diskSize: Type.Optional(text("The size of the members' largest volume, such as 10Gi.", 64)),
     operation: Type.Optional(operation),
     operatorUpdate: Type.Optional(operatorUpdate),
+    lastTemplate: Type.Optional(lastTemplate),
     operator: Type.Optional(
       text('The operator that manages this cluster, as the namespace and name of its Helm release.', 253),
     ),

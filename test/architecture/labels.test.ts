@@ -6,7 +6,7 @@ import { apiVersion } from '../../src/api/meta.ts';
 
 /** The operator's own records. Users neither set them nor select by them. */
 const internal = `agrees archive-server claim-node
-  asked attempt awaits-users base before-version began credentials made-from refusals ca-first-start ca-generation ca-of ca-since ca-step cluster-token clusters copied-from copies data-version extent extra formed found-by-store grown hold image inherited-in-store interim lineage
+  asked attempt awaits-users base before-version began credentials made-from refusals ca-first-start ca-generation ca-of ca-since ca-step cluster-token clusters copied-from copies data-version extent extra formed found-by-store grown hold image inherited-in-store interim last-template lineage
   inherited-annotations inherited-labels
   made-at member next-resources no-claim node-disk outcome outdated replacement restore-revision restore-template restore-uid restored-cluster-id restores runs saved-stores scheduled-at served-with store taken-at template-keys trust`
   .split(/\s+/)

@@ -131,6 +131,8 @@ export const lineageOn = ({ annotations }: Pick<KubeObject['metadata'], 'annotat
 export const TEMPLATE = 'raftsman.dev/runs';
 /** On Jobs: the resources to try if Kubernetes refuses the present ones, as a list in JSON. */
 export const NEXT_RESOURCES = 'raftsman.dev/next-resources';
+/** On the cluster's ConfigMap: the members' template from before an update, as JSON. */
+export const LAST_TEMPLATE = 'raftsman.dev/last-template';
 /** On member pods and the cluster's ConfigMap: a hash of what the spec asks of members. */
 export const MEMBER_SETTINGS = 'raftsman.dev/asked';
 /** Set by users on a RaftCluster, and copied to member pods: whenever the value changes, all members restart. */

@@ -5,13 +5,16 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { tool } from '../../../hack/kubernetes/go-build.ts';
-import { isTrue } from '../../../src/api/conditions.ts';
+import { findCondition, isTrue } from '../../../src/api/conditions.ts';
 import { pods, statefulSets } from '../../../src/kube/kinds.ts';
 import { BEFORE_VERSION } from '../../../src/operator/resources/labels.ts';
 import { podReady } from '../../../src/operator/resources/pods/pods.ts';
 import { Clients } from '../../clients/clients.ts';
 import { until } from '../../setup/until.ts';
+import { everythingOf } from '../resources/data.ts';
 import { createSettledPolicy, type Ground, kinds, type Plane, plane, small, volumeStore } from '../resources/plane.ts';
+import { restore } from '../restores/changes/archiving.ts';
+import { write } from '../restores/new-cluster/losing.ts';
 
 let server: Plane;
 beforeAll(async () => {
@@ -125,6 +128,91 @@ test.concurrent('an update to an image that does not exist stops after one membe
     await change(ground, { engine: { image: null } });
     await calm(ground);
     expect([...(await uids(ground))].filter(([name, uid]) => before.get(name) === uid)).toHaveLength(2);
+  }));
+
+const memory = (amount: string) => ({ podTemplate: { resources: { limits: { memory: amount } } } });
+const quotas = { group: '', version: 'v1', kind: 'ResourceQuota', plural: 'resourcequotas', namespaced: true };
+
+const setQuota = ({ client, namespace }: Ground, amount: string) =>
+  client.apply(
+    quotas,
+    {
+      apiVersion: 'v1',
+      kind: 'ResourceQuota',
+      metadata: { namespace, name: 'team' },
+      spec: { hard: { 'limits.memory': amount } },
+    } as never,
+    { fieldManager: 'test' },
+  );
+
+/** Waits until the present spec is refused, and all members serve again. */
+async function wentBack(ground: Ground) {
+  const cluster = await ground.until(kinds.cluster, 'c', (one) => {
+    const { conditions, observedGeneration, health } = one?.status ?? {};
+    const isRefused = findCondition(conditions, 'Progressing')?.reason === 'UpdateRefused';
+    const isSeen = observedGeneration === one?.metadata.generation;
+    return isSeen && isRefused && isTrue(conditions, 'Ready') && health?.state === 'NeedsYou';
+  });
+  return cluster!.status!;
+}
+
+async function listLimits({ client, namespace }: Ground) {
+  const { items } = await client.listAll(pods, { namespace, labelSelector: 'app.kubernetes.io/component=member' });
+  return items.map(({ spec }) => spec.containers?.[0]?.resources?.limits?.['memory']).sort();
+}
+
+test.concurrent('a member whose new pod is refused returns as it was, no other restarts for that, and the printed command tries again', () =>
+  underLoad('refused', async (ground) => {
+    await change(ground, memory('512Mi'));
+    await calm(ground);
+    await setQuota(ground, '2Gi');
+    await change(ground, memory('1Gi'));
+    const { conditions, health } = await wentBack(ground);
+    expect(findCondition(conditions, 'Progressing')?.message).toMatch(/^c-\d: .*exceeded quota: team/);
+    expect(await listLimits(ground)).toEqual(['1Gi', '512Mi', '512Mi']);
+    const before = await uids(ground);
+    await ground.stopOperator();
+    await setQuota(ground, '3Gi');
+    await ground.startOperator();
+    await ground.client.patch(kinds.cluster, { namespace: ground.namespace, name: 'c' }, { spec: { paused: true } });
+    await ground.condition(kinds.cluster, 'c', 'Progressing', { reason: 'Paused' });
+    await change(ground, { paused: false });
+    await wentBack(ground);
+    expect(await uids(ground)).toEqual(before);
+    const [, ...words] = health!.command!.split(' ');
+    await promisify(execFile)(await tool('kubectl'), ['--kubeconfig', server.kubeconfig, ...words]);
+    await until(async () => (await listLimits(ground)).join() === '1Gi,1Gi,1Gi');
+    await calm(ground);
+    await ground.until(kinds.cluster, 'c', (one) => one?.status?.lastTemplate === undefined);
+  }));
+
+test.concurrent('the only member returns after each refused edit, also once Kubernetes drops its events, and with the data of a restore', () =>
+  server.on('refused-alone', async (ground) => {
+    await setQuota(ground, '2Gi');
+    await volumeStore(ground);
+    await ground.create(kinds.cluster, 'c', { ...small, replicas: 1, ...memory('512Mi') });
+    await calm(ground);
+    const data = await write(ground, 'first');
+    await ground.create(kinds.snapshot, 'n', { clusterName: 'c', storeName: 'archives' });
+    await ground.condition(kinds.snapshot, 'n', 'Complete', { status: 'True' });
+    await write(ground, 'later');
+    const messages: (string | undefined)[] = [];
+    // Each refusal has at least one event, and Kubernetes takes 25.
+    for (let size = 8; size < 40 && !messages.at(-1)?.includes('no longer'); size++) {
+      await change(ground, memory(`${size}Gi`));
+      messages.push((await wentBack(ground)).lastTemplate?.refusal?.message);
+      expect(await listLimits(ground)).toEqual(['512Mi']);
+    }
+    expect(messages[0]).toContain('requested: limits.memory=8Gi');
+    expect(messages.at(-1)).toContain('its events no longer say why');
+    const target = { cluster: { name: 'c' } };
+    expect(await restore(ground, 'r', { snapshotName: 'n' }, target)).toMatchObject({ reason: 'Succeeded' });
+    await change(ground, memory('4Gi'));
+    await wentBack(ground);
+    expect(await everythingOf(ground, 'c-0')).toEqual(data);
+    await change(ground, memory('1Gi'));
+    await calm(ground);
+    expect([await listLimits(ground), await everythingOf(ground, 'c-0')]).toEqual([['1Gi'], data]);
   }));
 
 test.concurrent('an update of the version waits for a snapshot, which is complete before the first member is replaced', () =>

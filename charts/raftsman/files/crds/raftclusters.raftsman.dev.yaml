@@ -7,7 +7,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "808"
+    raftsman.dev/extent: "813"
 spec:
   group: raftsman.dev
   names:
@@ -3307,6 +3307,31 @@ spec:
                       description: The time when the update entered this state.
                       type: string
                       format: date-time
+                lastTemplate:
+                  description: The members' pod template from before the present update. The cluster's ConfigMap holds it.
+                  type: object
+                  required:
+                    - checksum
+                  properties:
+                    checksum:
+                      description: Its checksum.
+                      type: string
+                      maxLength: 64
+                    refusal:
+                      description: Set if Kubernetes has refused a pod of the update. New pods then get this template again.
+                      type: object
+                      required:
+                        - update
+                        - message
+                      properties:
+                        update:
+                          description: An identifier of the update.
+                          type: string
+                          maxLength: 64
+                        message:
+                          description: The refusal.
+                          type: string
+                          maxLength: 2048
                 operator:
                   description: The operator that manages this cluster, as the namespace and name of its Helm release.
                   type: string

@@ -7,7 +7,7 @@ import { chooseChanges } from '../../health/changes-row.ts';
 import { isSound, newestFirst } from '../../resources/backups/restorable.ts';
 import type { UsersReport } from '../../resources/clients/users-state.ts';
 import { isResting, type Progress, type ProgressReason } from '../../resources/conditions/progress-reasons.ts';
-import { LEADER, TEMPLATE } from '../../resources/labels.ts';
+import { LEADER } from '../../resources/labels.ts';
 import { listOddMembers } from '../../resources/members/odd-members.ts';
 import { chooseSuccessor } from '../../resources/members/successor.ts';
 import { hasUsedClaim } from '../../resources/members/used-claims.ts';
@@ -17,7 +17,7 @@ import { findWrongUnits } from '../../resources/pods/wrong-units.ts';
 import { foreignLock } from '../../resources/replacement/lock.ts';
 import { type AutoRestorePlan, planAutoRestore } from './auto-restore/auto-restore-plan.ts';
 import { type ClusterFacts, objectsInput } from './cluster-facts.ts';
-import { recordIn, withoutOldMarks } from './cluster-lineage.ts';
+import { withoutOldMarks } from './cluster-lineage.ts';
 import type { ClusterObserved } from './cluster-observe.ts';
 import type { Blocked, ClusterWork } from './cluster-step.ts';
 import { type Bypass, findBypass, needsCure, passLearners, withCures } from './cures.ts';
@@ -38,6 +38,7 @@ import { findMemoryTooSmall } from './updates/memory-change.ts';
 import { planOutdatedTrust } from './updates/outdated-trust.ts';
 import { findQuotaTooSmall } from './updates/quota-change.ts';
 import { templateAnnotations } from './updates/template-revision.ts';
+import { hasPendingChange, planWayBack } from './updates/way-back.ts';
 
 /** How often to look again at something that no watch reports. */
 export const CLUSTER_RECHECK_MS = 10_000;
@@ -141,11 +142,12 @@ function updateOf(observed: ClusterObserved, facts: ClusterFacts, isFrozen: bool
   const { members, leader, formed } = facts;
   const profile = profileOf(cluster.spec.engine.type);
   const kept = listKeptDisks(observed);
+  const wanted = wantedOf(objectsInput(observed, facts), templateAnnotations(children.statefulSet));
   const plan = planUpdate({
     cluster,
     members,
     statefulSet: children.statefulSet,
-    wanted: wantedOf(objectsInput(observed, facts), templateAnnotations(children.statefulSet)),
+    wanted,
     profile,
     image: profile.image(cluster.spec.engine, settings),
     leader,
@@ -154,6 +156,7 @@ function updateOf(observed: ClusterObserved, facts: ClusterFacts, isFrozen: bool
     snapshots,
     policies,
     pace: observed.pace,
+    wayBack: planWayBack(observed, facts, wanted),
     refused:
       findQuotaTooSmall(cluster, children.statefulSet, members) ??
       findFatalLimit(cluster, members) ??
@@ -164,14 +167,6 @@ function updateOf(observed: ClusterObserved, facts: ClusterFacts, isFrozen: bool
   });
   // A restore gives all members new pods at once. A change that does not work would stop all of them, so it waits.
   return observed.replacement?.isRestore && hasPendingChange(observed, facts) ? { ...plan, keepsTemplate: true } : plan;
-}
-
-/** Whether spec asks for another template than the StatefulSet has, apart from the lineage. */
-function hasPendingChange(observed: ClusterObserved, facts: ClusterFacts): boolean {
-  const { statefulSet } = observed.children;
-  if (statefulSet === undefined) return false;
-  const { annotations } = wantedOf({ ...objectsInput(observed, facts), lineage: recordIn(statefulSet) });
-  return annotations[TEMPLATE] !== templateAnnotations(statefulSet)[TEMPLATE];
 }
 
 function blockedBy(observed: ClusterObserved, facts: ClusterFacts, update: UpdatePlan): Blocked | undefined {

@@ -30,6 +30,7 @@ import { foreignLock } from '../../resources/replacement/lock.ts';
 import { buildRestoresNote, findFirstRestore } from '../../resources/replacement/restores-note.ts';
 import type { Plan } from '../../runtime/carry-out.ts';
 import { note, warning } from '../../runtime/event-words.ts';
+import { same } from '../../runtime/manifests.ts';
 import type { AutoRestoreAction } from './auto-restore/auto-restore-plan.ts';
 import { CLUSTER_RECHECK_MS, type Decision, decide } from './cluster-decision.ts';
 import { type ClusterFacts, factsOf, objectsInput, type Start } from './cluster-facts.ts';
@@ -148,6 +149,7 @@ export function planCluster(observed: ClusterObserved, now: Date): ClusterPlan {
         isFormedNow: facts.formed && cluster.status?.formed !== true,
         isReplaced: facts.lineage?.number !== cluster.status?.lineage,
         isChosenNow: status.firstStart !== undefined && cluster.status?.firstStart === undefined,
+        isSavedNow: !same(status.lastTemplate, cluster.status?.lastTemplate),
         isRefused: observed.refused !== undefined,
       }),
       ...(cluster.spec.paused ? [] : decision.autoRestore.actions),
@@ -188,6 +190,8 @@ interface Unordered {
   readonly isReplaced: boolean;
   /** The operator has just chosen the first data. Once members exist, no later plan could record that. */
   readonly isChosenNow: boolean;
+  /** The record of the template from before an update changes. The new template takes the place of its source. */
+  readonly isSavedNow: boolean;
   /** The API server refused one of the cluster's objects at the last try. */
   readonly isRefused: boolean;
 }
@@ -209,10 +213,11 @@ function inOrder({
   isFormedNow,
   isReplaced,
   isChosenNow,
+  isSavedNow,
   isRefused,
 }: Unordered): ClusterAction[] {
   if (isRefused) return [...status, ...events, ...owners, ...marks, ...objects, ...steps];
-  const recordedFirst = isFormedNow || isReplaced || isChosenNow || steps.length > 0;
+  const recordedFirst = isFormedNow || isReplaced || isChosenNow || isSavedNow || steps.length > 0;
   const middle = recordedFirst ? [...status, ...objects] : [...objects, ...status];
   return [...owners, ...marks, ...middle, ...events, ...steps];
 }
@@ -262,6 +267,7 @@ function statusOf(
     operation: operationOf(observed, loss ? { step: work.step } : work, now),
     loss,
     operatorUpdate: acts ? update.operatorUpdate : undefined,
+    lastTemplate: acts ? update.wayBack?.record : observed.cluster.status?.lastTemplate,
     ...remembered,
     now,
   });
@@ -303,7 +309,7 @@ function objectsOf(
   { membership, update, work, bypass }: Decision,
   keepAside: ClusterInput['keepAside'],
 ): ClusterObjects {
-  const { statefulSet } = observed.children;
+  const kept = update.keepsTemplate ? observed.children.statefulSet?.spec.template : undefined;
   const comes = newcomersOf(work.step);
   const names = facts.formed ? (membership.names ?? namesWithoutLeader(observed, facts)) : undefined;
   const input = objectsInput({ ...observed, cluster: withVersion(observed.cluster, update.firstVersion) }, facts);
@@ -317,7 +323,8 @@ function objectsOf(
     names: names && [...names, ...comes],
     joining: [...membership.joining, ...comes],
     isMet: facts.members.some(({ pod }) => pod !== undefined) && update.outdated.length === 0,
-    keptTemplate: update.keepsTemplate ? statefulSet?.spec.template : undefined,
+    keptTemplate: update.wayBack?.refused ? JSON.parse(update.wayBack.saved) : kept,
+    lastTemplate: update.wayBack?.saved,
   });
 }
 

@@ -67,6 +67,7 @@ export interface StatusInput {
   /** An extra member stands in for each one that gets a new disk. */
   readonly hasExtra?: boolean;
   readonly operatorUpdate?: OperatorUpdate;
+  readonly lastTemplate?: RaftClusterStatus['lastTemplate'];
   /** Absent: the data that the cluster began with were never replaced. */
   readonly lineage?: number | undefined;
   readonly keptAside?: RaftClusterStatus['keptAside'];
@@ -139,6 +140,7 @@ export function clusterStatus(input: StatusInput): StatusReport {
     diskSize: largestDisk(cluster, observed.disks),
     operation: input.operation,
     operatorUpdate: input.operatorUpdate,
+    lastTemplate: input.lastTemplate,
     operator: observed.settings.operator,
     certificatesExpire: observed.tls?.report.expires,
     certificatesChecked: observed.tls?.checked,

@@ -83,6 +83,7 @@ const progressWeights = {
   SpecNotKnown: stalls,
   StorageClassNotFound: stalls,
   StoreInUse: stalls,
+  UpdateRefused: stalls,
   VersionRefused: stalls,
   WrongUnit: stalls,
   // One such disk holds up only its own member. Disks of several clusters stop all changes.

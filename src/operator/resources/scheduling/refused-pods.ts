@@ -6,7 +6,7 @@
 
 import { pause } from '../../../base/clock.ts';
 import { type Event, events, type Job, type Pod, type StatefulSet } from '../../../kube/kinds.ts';
-import { controllerOf, type Key, type KubeObject, type Live } from '../../../kube/objects.ts';
+import { controllerOf, type Key, type Live } from '../../../kube/objects.ts';
 import { inShort } from '../../runtime/event-words.ts';
 import { Polls, type Question } from '../../runtime/polls.ts';
 import type { Dependencies } from '../dependencies.ts';
@@ -18,9 +18,11 @@ import { findHolder, hasMounted } from './claim-node.ts';
 
 /**
  * The messages of Kubernetes. For a StatefulSet by the pod's name; for a Job by its UID, since its pods have random
- * names. For a failed mount by the pod's UID.
+ * names. For a failed mount by the pod's UID. A StatefulSet's UID stands for pods that it lacks without a reason.
  */
 export type RefusedPods = Readonly<Record<string, string>>;
+
+type Owner = Live<Job | StatefulSet | Pod>;
 
 const misplacedKey = ({ metadata }: Live<Pod>): string => `${metadata.uid}/misplaced`;
 
@@ -31,6 +33,8 @@ export const isMisplaced = (pod: Live<Pod>, refused: RefusedPods = {}): boolean 
 const CREATION_MS = 1_000;
 /** Most pods have their containers by then, and cost no request. */
 const MOUNT_MS = 5_000;
+/** Kubernetes drops further events of an object once it has had 25 within minutes. */
+const UNEXPLAINED_MS = 10_000;
 const EVERY_MS = 2_000;
 const TIMEOUT_MS = 15_000;
 
@@ -57,14 +61,17 @@ export class PodRefusals {
    * What is known of `owners`, which lack pods, and of those `pods` that get no containers. Their events are read from
    * now on, and no others for this key.
    */
-  of(key: Key, owners: readonly Live<KubeObject>[], pods: readonly Live<Pod>[] = []): RefusedPods {
+  of(key: Key, owners: readonly Owner[], pods: readonly Live<Pod>[] = []): RefusedPods {
     this.#creations.ask(
       key,
       owners.map((owner) => this.#question(owner, CREATION_MS, (said) => refusedPods(owner.metadata.uid, said))),
     );
-    this.#mounts.ask(
-      key,
-      pods
+    const unexplained = owners
+      .filter(knowsOfLack)
+      .map((owner) => this.#question(owner, UNEXPLAINED_MS, () => ({ [owner.metadata.uid]: NO_REASON })));
+    this.#mounts.ask(key, [
+      ...unexplained,
+      ...pods
         .filter((pod) => awaitsContainers(pod) || isPinnedInVain(pod))
         .map((pod) =>
           this.#question(pod, MOUNT_MS, async (said, signal) => ({
@@ -72,7 +79,7 @@ export class PodRefusals {
             ...((await this.#hasBetterNode(pod, said, signal)) && { [misplacedKey(pod)]: '' }),
           })),
         ),
-    );
+    ]);
     const answers = [...this.#creations.answers(key).values(), ...this.#mounts.answers(key).values()];
     return Object.assign({}, ...answers.map(({ value }) => value));
   }
@@ -96,7 +103,7 @@ export class PodRefusals {
   }
 
   #question(
-    { metadata: { uid, namespace } }: Live<KubeObject>,
+    { metadata: { uid, namespace }, status }: Owner,
     patienceMs: number,
     read: (events: readonly Live<Event>[], signal: AbortSignal) => RefusedPods | Promise<RefusedPods>,
   ): Question<RefusedPods> {
@@ -107,8 +114,17 @@ export class PodRefusals {
       const { items } = await client.listAll(events, { namespace, fieldSelector: `regarding.uid=${uid}`, signal });
       return read(items, signal);
     };
-    return { id: uid, of: uid, ask };
+    // An answer holds only for the template that a StatefulSet has tried.
+    return { id: uid, of: `${uid} ${(status as StatefulSet['status'])?.observedGeneration}`, ask };
   }
+}
+
+const NO_REASON = 'Kubernetes does not create its pod, and its events no longer say why';
+
+/** Whether the controller of a StatefulSet has seen that a pod is missing. It tries to create that at once. */
+function knowsOfLack(owner: Owner): boolean {
+  const { kind, spec, status } = owner as Live<StatefulSet>;
+  return kind === 'StatefulSet' && (status?.replicas ?? 0) < (spec.replicas ?? 0);
 }
 
 const isPinnedInVain = (pod: Live<Pod>): boolean =>

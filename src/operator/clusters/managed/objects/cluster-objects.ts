@@ -25,6 +25,7 @@ import {
   CLUSTER,
   followerLabels,
   KEPT,
+  LAST_TEMPLATE,
   type Labels,
   MANAGED_BY,
   memberSelector,
@@ -74,8 +75,10 @@ export interface ClusterInput extends TemplateInput {
   readonly joining?: readonly string[];
   /** Fields of the StatefulSet that cannot change while it exists. */
   readonly born?: Born;
-  /** The StatefulSet's present template, while members must not get the one that spec asks for. */
+  /** The template that stays in force, while members must not get the one that spec asks for. */
   readonly keptTemplate?: PodTemplateSpec;
+  /** The template from before an update, as JSON. */
+  readonly lastTemplate?: string;
   /** A policy archives its changes. */
   readonly isFollowed?: boolean;
   /** All members run what spec asks for. */
@@ -129,14 +132,14 @@ function head(input: ClusterInput, apiVersion: string, kind: string, name: strin
  * for members.
  */
 function config(input: ClusterInput, wanted: Labels): ConfigMap {
-  const { cluster, token, formed, names, size, joining = [] } = input;
+  const { cluster, token, formed, names, size, joining = [], lastTemplate } = input;
   const { metadata } = cluster;
   const ordinal = (member: string) => ordinalOf(metadata.name, member) ?? 0;
   const members = names?.toSorted((a, b) => ordinal(a) - ordinal(b)) ?? memberNames(metadata.name, size);
   const before = buildVersionRecord(input.before, wanted, input.isMet === true);
   return {
     ...head(input, 'v1', 'ConfigMap', clusterNames(metadata.name).config, {
-      annotations: { [TOKEN]: token, ...before },
+      annotations: { [TOKEN]: token, ...before, ...(lastTemplate && { [LAST_TEMPLATE]: lastTemplate }) },
     }),
     data: profileOf(cluster.spec.engine.type).writeConfig({
       formed,

@@ -307,8 +307,8 @@ const isLineageVariable = ({ name }: EnvVar) =>
   [lineageVariable, keepAsideVariable, keepAsideListVariable].includes(name) || name.startsWith('RAFTSMAN_RESTORE_');
 
 /**
- * An init container gets the variables and mounts of spec.podTemplate, as the member does. Those that are held back may
- * be why.
+ * An init container gets the variables, mounts and resources of spec.podTemplate, as the member does. Those that are
+ * held back may be why.
  */
 function furnishedLike(member: Container, given: Container, init: Container): Container {
   const inForce = <T>(listOf: (container: Container) => readonly T[], key: keyof T) =>
@@ -324,5 +324,6 @@ function furnishedLike(member: Container, given: Container, init: Container): Co
     env: inForce(({ env = [] }) => env, 'name'),
     volumeMounts: inForce(({ volumeMounts = [] }) => volumeMounts, 'mountPath'),
     ...(envFrom !== undefined && { envFrom }),
+    resources: initResources({ resources: member.resources }),
   };
 }

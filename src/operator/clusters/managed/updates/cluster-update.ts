@@ -22,6 +22,7 @@ import { endOf, hasBegun, progressOf, type TurnInput, turnOf } from './operator-
 import { isOfOtherRevision } from './revision-label.ts';
 import { hasSameSettings, imageOf, outdated, templateAnnotations, type WantedTemplate } from './template-revision.ts';
 import { planVersion, type VersionPlan, type VersionRules } from './version-change.ts';
+import type { WayBack } from './way-back.ts';
 
 export interface UpdateInput extends TurnInput {
   readonly profile: VersionRules;
@@ -32,6 +33,7 @@ export interface UpdateInput extends TurnInput {
   readonly replacesData?: boolean;
   /** Why members must not get what spec says, whatever its version. */
   readonly refused?: Progress | undefined;
+  readonly wayBack?: WayBack | undefined;
   /** What the disks say of versions. Absent: no disk holds data. */
   readonly noted?: Noted | undefined;
 }
@@ -47,9 +49,19 @@ export interface UpdatePlan extends ClusterWork {
   readonly firstVersion?: string;
   /** How far the cluster is with an update of the operator. */
   readonly operatorUpdate?: OperatorUpdate;
+  readonly wayBack?: WayBack | undefined;
 }
 
 export function planUpdate(input: UpdateInput): UpdatePlan {
+  const { cluster, wayBack, now } = input;
+  const refused = wayBack?.refused;
+  if (!refused) return { ...planForward(input), wayBack };
+  // Kubernetes would refuse an update of the operator in other clusters too.
+  const operatorUpdate = progressOf(cluster.status?.operatorUpdate, { waiting: refused }, now);
+  return { outdated: [], keepsTemplate: true, refused, waiting: refused, operatorUpdate, wayBack };
+}
+
+function planForward(input: UpdateInput): UpdatePlan {
   const { cluster, members, formed, statefulSet, replacesData, isFrozen } = input;
   if (input.refused) return { outdated: [], keepsTemplate: true, refused: input.refused, waiting: input.refused };
   const isAsleep = replacesData || members.every(({ pod }) => pod === undefined);

@@ -124,12 +124,13 @@ function timeOf({ cluster, now }: TurnInput, pace: UpdatePace, unwell: UnfitMemb
 }
 
 /** Includes the command that updates now, and the setting that keeps what members run. */
-function describeUpdate({ metadata }: Live<RaftCluster>, why: string, keeps: string | undefined): string {
-  const { name, namespace = 'default' } = metadata;
-  const now = `kubectl --namespace=${namespace} rollout restart statefulset/${clusterNames(name).statefulSet}`;
+function describeUpdate(cluster: RaftCluster, why: string, keeps: string | undefined): string {
   const never = keeps === undefined ? '' : `. To keep what members run: set ${keeps}`;
-  return `members still have to be replaced after an update of the operator: ${why}. To do it now: ${now}${never}`;
+  return `members still have to be replaced after an update of the operator: ${why}. To do it now: ${restartCommand(cluster)}${never}`;
 }
+
+export const restartCommand = ({ metadata: { name, namespace = 'default' } }: RaftCluster): string =>
+  `kubectl --namespace=${namespace} rollout restart statefulset/${clusterNames(name).statefulSet}`;
 
 /**
  * The progress of an operator update once no member is outdated. Members that users had replaced meanwhile prove
