@@ -251,7 +251,7 @@ standalone: $(INSTALLED) ## Pack Raftsman and its plugin with a Node.js for Linu
 release-key: $(INSTALLED) ## Write a key for `release` to cosign.key and cosign.pub, with the password in COSIGN_PASSWORD
 	@$(RUN) hack/release/key.ts
 
-release: $(INSTALLED) ## Build, sign and push image and chart to REGISTRY= with cosign's KEY=, and write the other files to dist/release
+release: $(INSTALLED) ## Build, sign and push image and charts to REGISTRY= with cosign's KEY=, and write the other files to dist/release
 	@$(RUN) hack/release/main.ts --registry='$(REGISTRY)' --chart='$(CHART_REPOSITORY)' --key='$(KEY)' --debian='$(DEBIAN)' --url='$(URL)' --audit='$(AUDIT)'
 
 .PHONY: help help-all debug coverage demo down test test-processes test-stories test-changed test-all test-weekly test-stalled programs-of-long test-unit test-clusters test-peers test-integration test-e2e test-clients test-applications test-kubernetes-storage soak soak-kubernetes disasters sizing torture sim world year fuzz mutants bench lint format generate docs dist krew standalone audit release-key release image etcd-image cluster-up cluster-down run

@@ -8,6 +8,7 @@ import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { parseArgs, promisify } from 'node:util';
+import { version } from '../../src/base/version.ts';
 import { install, uninstall } from '../../test/e2e/install.ts';
 import { Kubectl, KubectlError } from '../../test/e2e/kubectl.ts';
 import { type Cluster, findCluster, startCluster } from '../kubernetes/cluster.ts';
@@ -124,12 +125,9 @@ For the whole story on Linux, with iproute2, and micromamba, mamba or conda:
 
   sudo env "PATH=$PATH" make demo
 
-Or on any machine with Docker, kind, kubectl and Helm:
+Or on any machine with Docker, install Raftsman on kind as README.md says. Then:
 
-  kind create cluster --name raftsman
-  docker build -t raftsman:dev .
-  kind load docker-image raftsman:dev --name raftsman
-  make demo CONTEXT=kind-raftsman
+  make demo CONTEXT=kind-kind IMAGE=raftsman:${version}
 `);
 }
 

@@ -1,11 +1,11 @@
-/** Makes the chart of a release, and what is derived from it: the manifests for kubectl, and the list of images. */
+/** Makes the charts of a release, and what is derived from them: the manifests for kubectl, and the list of images. */
 import { readFileSync, renameSync, utimesSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { parseDocument, stringify } from 'yaml';
 import { version } from '../../src/base/version.ts';
 import { defaultVersion } from '../../src/engines/etcd/releases.ts';
 import { run } from '../kubernetes/command.ts';
-import { CHART, type Release } from './release.ts';
+import { CHART, CLUSTER_CHART, type Release } from './release.ts';
 
 const NAMESPACE = 'raftsman-system';
 
@@ -19,11 +19,20 @@ async function writeManifests({ tools, files }: Release, chart: string): Promise
   writeFileSync(join(files, 'crds.yaml'), await render('--show-only=templates/crds.yaml'));
 }
 
-/** Puts the chart for the image with this digest into the staging registry. Resolves to the chart's digest. */
-export async function stageChart(release: Release, digest: string, source: string): Promise<string> {
-  const { tools, work, files, repositories, staging, commit } = release;
+/** Packs a chart into this file of the release, and puts it into the staging registry. Resolves to its digest. */
+async function stageChart({ tools, work, staging, commit }: Release, chart: string, file: string): Promise<string> {
+  await tools.helm('package', join(work, chart), `--destination=${work}`);
+  renameSync(join(work, `${basename(chart)}-${version}.tgz`), file);
+  utimesSync(file, commit.time, commit.time);
+  await tools.helm('push', '--plain-http', file, `oci://${staging}/charts`);
+  return tools.crane('digest', `${staging}/${chart}:${version}`);
+}
+
+/** The operator's chart names the image with this digest. Resolves to the digests of the charts. */
+export async function stageCharts(release: Release, digest: string, source: string) {
+  const { work, files, repositories, commit } = release;
   // Helm records the times of files. git gives them that of the commit.
-  await run('git', ['archive', `--output=${work}/chart.tar`, commit.id, CHART]);
+  await run('git', ['archive', `--output=${work}/chart.tar`, commit.id, CHART, CLUSTER_CHART]);
   await run('tar', ['-xf', 'chart.tar'], { cwd: work });
   const valuesFile = join(work, CHART, 'values.yaml');
   const values = parseDocument(readFileSync(valuesFile, 'utf8'));
@@ -35,15 +44,15 @@ export async function stageChart(release: Release, digest: string, source: strin
   writeFileSync(valuesFile, values.toString({ lineWidth: 0 }));
   utimesSync(valuesFile, commit.time, commit.time);
 
-  await tools.helm('package', join(work, CHART), `--destination=${work}`);
   // The npm package has the name that Helm gives to the chart.
   const chart = join(files, `raftsman-chart-${version}.tgz`);
-  renameSync(join(work, `raftsman-${version}.tgz`), chart);
-  utimesSync(chart, commit.time, commit.time);
-  await tools.helm('push', '--plain-http', chart, `oci://${staging}/charts`);
+  const digests = {
+    chart: await stageChart(release, CHART, chart),
+    clusterChart: await stageChart(release, CLUSTER_CHART, join(files, `raftsman-cluster-${version}.tgz`)),
+  };
 
   await writeManifests(release, chart);
   const etcd = `${values.getIn(['etcd', 'repository'])}:v${defaultVersion}`;
   writeFileSync(join(files, 'images.txt'), `${repository}:${version}@${digest}\n${etcd}\n`);
-  return tools.crane('digest', `${staging}/${CHART}:${version}`);
+  return digests;
 }

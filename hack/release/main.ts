@@ -5,13 +5,14 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { version } from '../../src/base/version.ts';
 import { auditBundle } from '../audit/audit.ts';
+import { writeKindSchemas } from '../generate/kind-schemas.ts';
 import { packForKrew } from '../generate/krew.ts';
 import { packFiles } from '../generate/pack-files.ts';
 import { lastLines, run } from '../kubernetes/command.ts';
 import { bundle } from '../kubernetes/own-programs.ts';
 import type { Architecture } from '../kubernetes/parts.ts';
 import { toStderr } from '../kubernetes/progress.ts';
-import { stageChart } from './chart.ts';
+import { stageCharts } from './chart.ts';
 import { debianFolder, stageImage } from './image.ts';
 import { platforms } from './platforms.ts';
 import { publish, refuseReleased, signFiles } from './publish.ts';
@@ -101,17 +102,19 @@ async function main(): Promise<void> {
       .step('scan for vulnerabilities', () => auditBundle(app))
       .catch(explain('a release needs a clean scan. To release without one, add AUDIT=skip'));
   const image = await progress.step('image and SBOMs', () => stageImage(release, { app, debian, source }));
-  const chart = await progress.step('chart and manifests', () => stageChart(release, image, source));
+  const charts = await progress.step('charts and manifests', () => stageCharts(release, image, source));
   // First, because Krew's manifest has their checksums.
   await progress.step('archives with Node.js', () => packWithNode(release, app));
   await progress.step('plugin, npm package and examples', () => packDownloads(release, app, url));
+  writeKindSchemas(files);
   await signFiles(release);
   if ((await readCleanCommit()).id !== commit.id) throw new Error('the commit has changed meanwhile: run this again');
   // Before the tags: once they exist, no later run makes these files.
   cpSync(files, OUTPUT, { recursive: true });
-  await progress.step(`push to ${registry}`, () => publish(release, { image, chart }));
+  await progress.step(`push to ${registry}`, () => publish(release, { image, ...charts }));
   console.log(`image  ${repositories.image}:${version}@${image}`);
-  console.log(`chart  oci://${repositories.chart}:${version}@${chart}`);
+  for (const part of ['chart', 'clusterChart'] as const)
+    console.log(`chart  oci://${repositories[part]}:${version}@${charts[part]}`);
   console.log(`files  ${OUTPUT}`);
 }
 

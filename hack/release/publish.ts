@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { version } from '../../src/base/version.ts';
-import { CHART, explain, IMAGE, type Release } from './release.ts';
+import { explain, type Part, parts, type Release } from './release.ts';
 
 type Target = Pick<Release, 'tools' | 'repositories'>;
 
@@ -46,27 +46,34 @@ export async function refuseReleased(target: Target): Promise<void> {
 
 export async function publish(
   release: Target & Pick<Release, 'key' | 'staging'>,
-  digests: { readonly image: string; readonly chart: string },
+  digests: Readonly<Record<Part, string>>,
 ): Promise<void> {
   const { tools, repositories, staging, key } = release;
-  const image = { from: `${staging}/${IMAGE}@${digests.image}`, to: `${repositories.image}@${digests.image}` };
-  const chart = { from: `${staging}/${CHART}@${digests.chart}`, to: `${repositories.chart}@${digests.chart}` };
   await refuseReleased(release);
-  // A run that ended between the two tags has left this very image.
-  const tagged = await findTagged(release, repositories.image);
-  if (tagged !== undefined && tagged !== digests.image) throw taken(repositories.image);
+  const all: { from: string; to: string; isTagged: boolean }[] = [];
+  for (const part of Object.keys(parts) as Part[]) {
+    const [repository, digest] = [repositories[part], digests[part]];
+    // A run that ended between two tags has left this very digest.
+    const tagged = await findTagged(release, repository);
+    if (tagged !== undefined && tagged !== digest) throw taken(repository);
+    all.push({
+      from: `${staging}/${parts[part]}@${digest}`,
+      to: `${repository}@${digest}`,
+      isTagged: tagged === digest,
+    });
+  }
 
   const stop = (state: string) =>
     explain(
-      `the registry has refused a write or gone away. ${state}. Check that both repositories exist and that you may push, and run the same command again`,
+      `the registry has refused a write or gone away. ${state}. Check that the repositories exist and that you may push, and run the same command again`,
     );
   const untagged = stop(`This run has tagged nothing as ${version}`);
-  for (const part of [image, chart]) {
+  for (const part of all) {
     await tools.crane('copy', part.from, part.to).catch(untagged);
     await tools.cosign('sign', ...signing, `--key=${key}`, part.to).catch(untagged);
   }
-  for (const part of tagged === undefined ? [image, chart] : [chart])
+  for (const part of all.filter(({ isTagged }) => !isTagged))
     await tools
       .crane('tag', part.to, version)
-      .catch(stop('Image and chart are whole and signed, but a tag is missing'));
+      .catch(stop('Image and charts are whole and signed, but a tag is missing'));
 }

@@ -11,7 +11,7 @@ export interface Release {
   readonly tools: Tools;
   readonly commit: Commit;
   /** Their full names, with the host. */
-  readonly repositories: { readonly image: string; readonly chart: string };
+  readonly repositories: Readonly<Record<Part, string>>;
   readonly key: string;
   /** The address of the registry in memory. */
   readonly staging: string;
@@ -24,6 +24,11 @@ export interface Release {
 /** The repositories below a registry. */
 export const IMAGE = 'raftsman';
 export const CHART = 'charts/raftsman';
+export const CLUSTER_CHART = `${CHART}-cluster`;
+
+/** What a registry gets, in this order. */
+export const parts = { image: IMAGE, clusterChart: CLUSTER_CHART, chart: CHART } as const;
+export type Part = keyof typeof parts;
 
 /** For `catch`: says what to do, and then what the tool has said. */
 export const explain =

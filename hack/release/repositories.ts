@@ -1,4 +1,4 @@
-/** Decides where the image and the chart of a release go. */
+/** Decides where the image and the charts of a release go. */
 import { CHART, IMAGE, type Release } from './release.ts';
 
 /** A first part without a dot or a port would mean an account on Docker Hub. */
@@ -23,5 +23,5 @@ export function chooseRepositories(registry: string, chart: string): Release['re
     throw new Error(
       `Docker Hub cannot hold ${refused}, because its repositories are named ACCOUNT/NAME: use REGISTRY=docker.io/ACCOUNT CHART_REPOSITORY=docker.io/ACCOUNT/raftsman-chart`,
     );
-  return chosen;
+  return { ...chosen, clusterChart: `${chosen.chart}-cluster` };
 }

@@ -77,8 +77,6 @@ const unchecked: Readonly<Record<string, string>> = {
 const untypedRecipes: Readonly<Record<string, string>> = {
   'describe-k3s': 'needs a server of k3s. It only creates objects',
   'describe-talos': 'needs a node of Talos. It only creates objects, and three files',
-  'demo-on-kind': 'needs Docker. It only creates a kind cluster, and runs the demo there',
-  'install-on-kind': 'needs Docker. It only installs',
   'build-for-both-architectures': 'needs Docker. It only builds and pushes the image',
   'install-with-npm': 'installs for the whole machine. test/package installs both forms into a folder',
   'make-release': 'test/hack/release runs both targets with keys and a registry of its own',

@@ -37,6 +37,10 @@ test('a contributor reads at most 1,200 words before the first change', () => {
   expect(readFileSync(join(root, 'CONTRIBUTING.md'), 'utf8').split(/\s+/).length).toBeLessThanOrEqual(1200);
 });
 
+test('the README has at most 900 words', () => {
+  expect(readFileSync(join(root, 'README.md'), 'utf8').split(/\s+/).length).toBeLessThanOrEqual(900);
+});
+
 test('the manual for users stays short', () => {
   const written = globSync('docs/**/*.md', { cwd: root, exclude: ['docs/internals/**'] })
     .map((file) => readFileSync(join(root, file), 'utf8'))

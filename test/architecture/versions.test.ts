@@ -36,6 +36,7 @@ test('macOS has the same Node, except for a patch that npm does not have for it 
 test('image, chart, manual and changelog name the version of package.json', () => {
   expect(found('Dockerfile', /^ARG VERSION=(.*)$/gm)).toEqual([version]);
   expect(found('charts/raftsman/Chart.yaml', /^(?:appVersion|version): (.*)$/gm)).toEqual([version, version]);
+  expect(found('charts/raftsman-cluster/Chart.yaml', /^version: (.*)$/gm)).toEqual([version]);
   for (const page of [
     'README.md',
     ...['install', 'tutorial', 'upgrade'].map((name) => `docs/start/${name}.md`),
@@ -43,7 +44,7 @@ test('image, chart, manual and changelog name the version of package.json', () =
     'docs/reference/plugin.md',
     'docs/reference/standalone.md',
   ])
-    expect(new Set(found(page, /raftsman(?:[:-]|-chart-| --version |,image.tag=)(\d+\.\d+\.\d+)/g))).toEqual(
+    expect(new Set(found(page, /raftsman(?:[:-]|-chart-|-cluster-| --version |,image.tag=)(\d+\.\d+\.\d+)/g))).toEqual(
       new Set([version]),
     );
   expect(found('docs/run/gitops.md', /^ +version: (\d+\.\d+\.\d+)$/gm)).toEqual([version]);
@@ -66,9 +67,12 @@ test.each([
   expect(row).toBe(`${tested[0]!.replace(/\.\d+$/, '')} and newer | ${tested.join(', ')} |`);
 });
 
-test('the chart asks for the oldest Kubernetes that the tests run', () => {
-  expect(found('charts/raftsman/Chart.yaml', /^kubeVersion: ">=(.*)\.0-0"$/gm)).toEqual([oldestKubernetes]);
-});
+test.each(['raftsman', 'raftsman-cluster'])(
+  'the chart %s asks for the oldest Kubernetes that the tests run',
+  (chart) => {
+    expect(found(`charts/${chart}/Chart.yaml`, /^kubeVersion: ">=(.*)\.0-0"$/gm)).toEqual([oldestKubernetes]);
+  },
+);
 
 test('the image is built with the same tsconfig.json as the bundle of a clone', () => {
   expect(textOf('.dockerignore').split('\n')).toContain('!tsconfig.json');

@@ -15,7 +15,8 @@ export const registry = 'registry.example.com';
 /** Gives a node's images the names that the manual and the chart have for them. */
 export async function nameImages(cluster: string): Promise<void> {
   const progress = toStderr();
-  await tagImage(cluster, image, `${registry}/raftsman:${raftsmanVersion}`, progress);
+  for (const name of ['docker.io/library', registry])
+    await tagImage(cluster, image, `${name}/raftsman:${raftsmanVersion}`, progress);
   const etcd = await etcdImage(cluster, defaultVersion as EtcdVersion, progress);
   await tagImage(cluster, etcd, `quay.io/coreos/${etcd}`, progress);
 }

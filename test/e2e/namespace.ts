@@ -50,6 +50,18 @@ export function example(file: string, replacements: Readonly<Record<string, stri
 export const productionOnOneNode = (replacements: Readonly<Record<string, string>> = {}): string =>
   example('production.yaml', replacements).replace(/^ +topologySpreadConstraints:\n( +- .*\n)+/m, '');
 
+/** The engine of production.yaml, for tests that replace it. */
+export const productionEngine = 'engine: {embedded: {users: {enabled: true}}}';
+
+export const archiveKey = Buffer.alloc(32, 'test').toString('base64');
+/** The Secret that the store of production.yaml encrypts with. */
+export const archiveKeys = JSON.stringify({
+  apiVersion: 'v1',
+  kind: 'Secret',
+  metadata: { name: 'archive-keys' },
+  stringData: { '2026-12': archiveKey },
+});
+
 export async function ready(kubectl: Kubectl, cluster: string, timeoutMs = patienceMs): Promise<void> {
   await kubectl.untilCondition('raftcluster', cluster, { type: 'Ready', status: 'True' }, timeoutMs);
 }

@@ -19,6 +19,7 @@ import { lacksServerTime, recordJobPods } from './job-pods.ts';
 import { condition, type Kubectl } from './kubectl.ts';
 import {
   anywhere,
+  archiveKeys,
   example,
   kubeconfig,
   localName,
@@ -31,7 +32,7 @@ import {
 import { withOperator } from './operator.ts';
 import { newPluginUser, type PluginUser } from './plugin-user.ts';
 import { image } from './setup.ts';
-import { onCluster } from './target.ts';
+import { asOperator } from './target.ts';
 import { localNode } from './theirs/local.ts';
 
 const denyAll = JSON.stringify({
@@ -95,7 +96,7 @@ function connectFrom(where: Kubectl, pod: string, host: string, port: number): P
 const fieldOf = (object: string, path: string) => kubectl.run(['get', object, `--output=jsonpath={${path}}`]);
 
 async function expectWritten(): Promise<void> {
-  const { items } = await until('the data', () => onCluster(kubectl, 'demo', readData));
+  const { items } = await until('the data', () => asOperator(kubectl, 'demo', readData));
   expect(differences(written.expected, items)).toEqual([]);
 }
 
@@ -128,8 +129,7 @@ test("without the example's policy, the status names DNS, egress and port 2380",
 test('with it, production.yaml gives a cluster with continuous backup and a passed restore test', async () => {
   await kubectl.apply(example('network-policy-cluster.yaml', storePort));
   await ready(kubectl, 'demo');
-  await kubectl.apply(credentials);
-  await kubectl.apply(production);
+  for (const file of [credentials, archiveKeys, production]) await kubectl.apply(file);
   await untilArchived(kubectl, 'demo');
   const [first] = await kubectl.list('raftsnapshots');
   const hasPassed = async () => {
@@ -160,7 +160,7 @@ test("a member admits the operator on the port for progress, and another namespa
 });
 
 test('ten snapshots need one pod each', async () => {
-  written = await onCluster(kubectl, 'demo', (target) => writeData(target, '/shop', 100));
+  written = await asOperator(kubectl, 'demo', (target) => writeData(target, '/shop', 100));
   for (let number = 1; number <= 10; number++) {
     const name = `by-hand-${number}`;
     await kubectl.apply(example('snapshot.yaml', { 'demo-first': name }));
@@ -170,7 +170,7 @@ test('ten snapshots need one pod each', async () => {
 });
 
 test('a restore in place brings back the data of a snapshot', async () => {
-  await onCluster(kubectl, 'demo', (target) => writeData(target, '/mistake', 20));
+  await asOperator(kubectl, 'demo', (target) => writeData(target, '/mistake', 20));
   const spec = {
     source: { snapshotName: 'by-hand-10' },
     target: { cluster: { name: 'demo', safetyStoreName: 'backups' } },
@@ -203,8 +203,8 @@ test("Jobs have worked by the API server's time", () => {
 });
 
 test('after the loss of the namespace, the same files bring the data back', async () => {
-  await onCluster(kubectl, 'demo', (target) => writeData(target, '/late', 20));
-  const before = await onCluster(kubectl, 'demo', readData);
+  await asOperator(kubectl, 'demo', (target) => writeData(target, '/late', 20));
+  const before = await asOperator(kubectl, 'demo', readData);
   const pod = await watchArchiving(kubectl, 'demo');
   await pod.untilStored(before.revision).finally(pod.close);
   await removeNamespace(kubectl);
@@ -212,10 +212,10 @@ test('after the loss of the namespace, the same files bring the data back', asyn
   // The loss may have ended a Job that was at work.
   jobPods.stop();
   jobPods = await recordJobPods(kubectl);
-  for (const file of [denyAll, example('network-policy-cluster.yaml', storePort), credentials, production])
+  for (const file of [denyAll, example('network-policy-cluster.yaml', storePort), credentials, archiveKeys, production])
     await kubectl.apply(file);
   await ready(kubectl, 'demo');
-  const { items } = await until('the data', () => onCluster(kubectl, 'demo', readData));
+  const { items } = await until('the data', () => asOperator(kubectl, 'demo', readData));
   expect(items).toEqual(before.items);
   await untilArchived(kubectl, 'demo');
 });
@@ -224,11 +224,11 @@ test(`with the example of ${released.version}, members restore from a ReadWriteO
   const file = await run('git', ['show', `${released.commit}:examples/network-policy-cluster.yaml`], { cwd: root });
   await kubectl.apply(file.replace(...Object.entries(storePort)[0]!));
   await kubectl.apply(example('store-volume.yaml', { 'name: backups': 'name: volume' }));
-  const before = await onCluster(kubectl, 'demo', readData);
+  const before = await asOperator(kubectl, 'demo', readData);
   const complete = { type: 'Complete', status: 'True' };
   await kubectl.apply(example('snapshot.yaml', { 'storeName: backups': 'storeName: volume' }));
   await kubectl.untilCondition('raftsnapshot', 'demo-first', complete, patienceMs);
-  await onCluster(kubectl, 'demo', (target) => writeData(target, '/another-mistake', 20));
+  await asOperator(kubectl, 'demo', (target) => writeData(target, '/another-mistake', 20));
 
   const spec = { source: { snapshotName: 'demo-first' }, target: { cluster: { name: 'demo' } } };
   await kubectl.apply(
@@ -239,5 +239,5 @@ test(`with the example of ${released.version}, members restore from a ReadWriteO
     await kubectl.untilCondition('raftrestore', name, complete, patienceMs);
   expect(await fieldOf('raftrestore/again', '.status.replacement.server')).toMatch(/^demo-archive-/);
   for (const name of ['demo', 'demo-restored'])
-    expect((await until('the data', () => onCluster(kubectl, name, readData))).items).toEqual(before.items);
+    expect((await until('the data', () => asOperator(kubectl, name, readData))).items).toEqual(before.items);
 });

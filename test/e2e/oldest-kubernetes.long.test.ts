@@ -5,7 +5,7 @@
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import type { Cluster } from '../../hack/kubernetes/cluster.ts';
 import { oldestKubernetes, readyKubernetes } from '../../hack/kubernetes/parts.ts';
-import { newKubernetes, registry } from './anew.ts';
+import { newKubernetes } from './anew.ts';
 import { Kubectl } from './kubectl.ts';
 import { Reader, recipe, withoutBuild } from './pages.ts';
 import { followReadme } from './readme.ts';
@@ -26,9 +26,9 @@ test(`on Kubernetes ${oldestKubernetes}, the README leads to a restored cluster 
   expect(await kubectl.run(['get', 'nodes', '--output=jsonpath={..nodeInfo.kubeletVersion}'])).toContain(version);
   await kubectl.run(['label', 'namespace', 'default', 'pod-security.kubernetes.io/enforce=restricted']);
 
-  const reader = await Reader.of(kubeconfig, { REGISTRY: registry });
+  const reader = await Reader.of(kubeconfig);
   try {
-    await reader.type(withoutBuild(recipe('install-from-readme')));
+    await reader.type(withoutBuild(recipe('install-on-kind')));
     await followReadme(reader, kubectl);
   } finally {
     reader.leave();

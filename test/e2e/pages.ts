@@ -48,7 +48,7 @@ export function recipe(name: string): string {
 }
 
 /** The lines that build nothing, for a node that already has the image. */
-export const withoutBuild = (block: string): string => block.replace(/^(docker|make release) .*\n/gm, '');
+export const withoutBuild = (block: string): string => block.replace(/^(docker|kind|make release) .*\n/gm, '');
 
 /** A user with a shell, a kubeconfig and a clone of this repository, who follows pages. */
 export class Reader {

@@ -7,7 +7,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
-import { parse, stringify } from 'yaml';
+import { parse, parseAllDocuments, stringify } from 'yaml';
 import type { Cluster } from '../../hack/kubernetes/cluster.ts';
 import { tool } from '../../hack/kubernetes/go-build.ts';
 import type { RaftSnapshot } from '../../src/api/snapshot.ts';
@@ -21,11 +21,20 @@ import { newKubernetes, registry } from './anew.ts';
 import { rewriteKeys, untilArchived, watchArchiving } from './archiving.ts';
 import { differences, digest, readData, type Written, writeData } from './data.ts';
 import { condition, Kubectl } from './kubectl.ts';
-import { example, kubeconfig, newNamespace, productionOnOneNode, ready, removeNamespace } from './namespace.ts';
-import { commandsOf, pageOf, Reader, recipe } from './pages.ts';
+import {
+  archiveKey,
+  example,
+  kubeconfig,
+  newNamespace,
+  productionEngine,
+  productionOnOneNode,
+  ready,
+  removeNamespace,
+} from './namespace.ts';
+import { pageOf, Reader, recipe } from './pages.ts';
 import { newPluginUser } from './plugin-user.ts';
 import { image } from './setup.ts';
-import { onCluster, type Target } from './target.ts';
+import { asOperator, onCluster, type Target } from './target.ts';
 import { localNode } from './theirs/local.ts';
 import { testUpkeepRecipes } from './upkeep-recipes.ts';
 
@@ -36,6 +45,8 @@ let kubectl: Kubectl;
 let firstBucket: S3Server | undefined;
 let secondBucket: S3Server;
 let secondRegion: Cluster | undefined;
+/** The file that the recipe for a second region has saved. */
+let savedSecrets: string;
 
 beforeAll(async () => {
   const address = localNode(kubeconfig()).addresses.host;
@@ -70,6 +81,7 @@ async function newReader({ kubeconfig, namespace }: Kubectl, { bucket, endpoint,
     'ACCESS-KEY': credentials.accessKeyId,
     'SECRET-KEY': credentials.secretAccessKey,
     'examples/production.yaml': file,
+    'kubectl raftsman': `${process.execPath} ${mainFile}`,
   });
   await reader.type(`kubectl config set-context --current --namespace ${namespace}`);
   return reader;
@@ -100,13 +112,15 @@ async function writeSteadily({ url, tls }: Target, forMs: number) {
   }
 }
 
+/** For flows in which a second namespace opens the archives of the first. */
+const withKnownKey = () => recipe('apply-production').replace('$(openssl rand -base64 32)', archiveKey);
+
 const report = (what: string, ms: number) => process.stderr.write(`${what}: ${(ms / 1000).toFixed(1)} s\n`);
 
-test('one Secret and one apply give a healthy cluster with continuous backup and a passed restore test', async () => {
+test('two Secrets and one apply give a healthy cluster with a client, encrypted backups and a passed restore test', async () => {
   const reader = await newReader(kubectl, firstBucket!);
   const start = Date.now();
-  const [oneFile] = commandsOf(pageOf('docs/start/production.md'), 'One file');
-  await reader.typeTwice(oneFile!);
+  await reader.typeTwice(recipe('apply-production'));
   report('from the Secret to a passed restore test', Date.now() - start);
 
   const snapshots = (await kubectl.list('raftsnapshots')) as unknown as RaftSnapshot[];
@@ -114,6 +128,12 @@ test('one Secret and one apply give a healthy cluster with continuous backup and
   await untilArchived(kubectl, 'demo');
   await kubectl.untilCondition('raftcompactionpolicy', 'demo', { type: 'Ready', status: 'True' }, 60_000);
   expect((await kubectl.get('raftcluster', 'demo'))?.status?.['health']).toEqual({ state: 'Healthy' });
+
+  expect(readFileSync(join(reader.folder, 'demo-secrets.yaml'), 'utf8')).toContain('name: archive-keys');
+  await kubectl.untilCondition('raftclient', 'api', { type: 'Ready', status: 'True' }, 60_000);
+  const readShop = (target: Target) => readData(target, ['/shop/', '/shop0']);
+  expect((await onCluster(kubectl, 'demo', readShop, 'api')).items).toEqual([]);
+  await expect(onCluster(kubectl, 'demo', readShop)).rejects.toThrow('permission denied');
 });
 
 test.each([
@@ -121,27 +141,29 @@ test.each([
   ['docs/recover/keys.md', '10 minutes ago'],
 ])('the command for wrong keys in %s resets a wrong value, and keeps a later write', async (page, moment) => {
   const user = await newPluginUser(kubectl);
-  const written = await onCluster(kubectl, 'demo', (target) => writeData(target, '/shop', 100));
-  await until('the mistake', () => user.type('connect demo -- etcdctl put /shop/000001 wrong'));
-  await until('a later write', () => user.type(`connect demo -- etcdctl put /later ${page}`));
+  const written = await asOperator(kubectl, 'demo', (target) => writeData(target, '/shop', 100));
+  await until('the mistake', () => user.type('connect demo --root -- etcdctl put /shop/000001 wrong'));
+  await until('a later write', () => user.type(`connect demo --root -- etcdctl put /later ${page}`));
 
   const [words] = /(?<=kubectl raftsman )restore [^`\n]*--prefix[^`\n]*/.exec(pageOf(page))!;
   await user.answer(words.replace(moment, `revision ${written.revision}`), 'y');
 
   const expected = new Map(written.expected).set('/later', Buffer.from(page).toString('hex'));
-  expect(differences(expected, (await onCluster(kubectl, 'demo', readData)).items)).toEqual([]);
+  expect(differences(expected, (await asOperator(kubectl, 'demo', readData)).items)).toEqual([]);
 });
 
 describe('the recipes for a cluster in use', () => testUpkeepRecipes(() => ({ kubectl, bucket: firstBucket! })));
 
 test('after the loss of a region, a second Kubernetes has all but the last seconds, and backs up again', async () => {
-  await (await newReader(kubectl, secondBucket)).typeTwice(recipe('prepare-second-region'));
-  const writes = await onCluster(kubectl, 'demo', (target) => writeSteadily(target, 1.5 * MAX_LOST_MS));
+  const owner = await newReader(kubectl, secondBucket);
+  await owner.typeTwice(recipe('prepare-second-region'));
+  savedSecrets = readFileSync(join(owner.folder, 'offsite-secrets.yaml'), 'utf8');
+  const writes = await asOperator(kubectl, 'demo', (target) => writeSteadily(target, 1.5 * MAX_LOST_MS));
   // Copies are read from the first bucket, so a pod that ends in good order cannot save its last changes either.
   const lostAt = Date.now();
   await firstBucket!.close();
   firstBucket = undefined;
-  const before = await onCluster(kubectl, 'demo', readData);
+  const before = await asOperator(kubectl, 'demo', readData);
   const removed = removeNamespace(kubectl);
   removed.catch(() => {});
   secondRegion = await newKubernetes();
@@ -149,7 +171,8 @@ test('after the loss of a region, a second Kubernetes has all but the last secon
 
   const { namespace } = kubectl;
   const there = new Kubectl({ kubectl: await tool('kubectl'), kubeconfig: secondRegion.kubeconfig, namespace });
-  const reader = await newReader(there, secondBucket);
+  const reader = await newReader(there, secondBucket, { 'name: archive-credentials': 'name: offsite-credentials' });
+  writeFileSync(join(reader.folder, 'offsite-secrets.yaml'), savedSecrets);
   const start = Date.now();
   await reader.type(recipe('install-after-loss'));
   await reader.type(`kubectl create namespace ${namespace}`);
@@ -167,7 +190,7 @@ test('after the loss of a region, a second Kubernetes has all but the last secon
   await reader.type(wait!);
   report('RTO, from helm install to the restored cluster', Date.now() - start);
 
-  const { items } = await onCluster(there, 'demo', readData);
+  const { items } = await asOperator(there, 'demo', readData);
   const reached = Math.max(...items.map(({ modRevision }) => modRevision));
   expect(items).toEqual(before.items.filter(({ modRevision }) => modRevision <= reached));
   const lostMs = lostAt - (writes.find(({ revision }) => revision > reached)?.at ?? lostAt);
@@ -176,13 +199,13 @@ test('after the loss of a region, a second Kubernetes has all but the last secon
 
   await untilArchived(there, 'demo');
   await there.run(['wait', 'raftcluster/demo', '--for=jsonpath={.status.health.state}=Healthy', '--timeout=5m']);
-  expect((await until('the data', () => onCluster(there, 'demo', readData))).items).toEqual(items);
+  expect((await until('the data', () => asOperator(there, 'demo', readData))).items).toEqual(items);
 });
 
 test('a rehearsal beside the running cluster has its data, and its end leaves production alone', async () => {
   const { namespace } = kubectl;
   const production = new Kubectl({ kubectl: await tool('kubectl'), kubeconfig: secondRegion!.kubeconfig, namespace });
-  const { items, revision } = await onCluster(production, 'demo', async (target) => {
+  const { items, revision } = await asOperator(production, 'demo', async (target) => {
     await writeData(target, '/rehearsed', 20);
     return readData(target);
   });
@@ -194,16 +217,17 @@ test('a rehearsal beside the running cluster has its data, and its end leaves pr
   const page = pageOf('docs/recover/rebuild.md#prepare-for-a-rebuild');
   writeFileSync(join(reader.folder, 'kustomization.yaml'), /^```yaml\n(.*?)^```/ms.exec(page)![1]!);
   await reader.type('cp examples/production.yaml .');
+  const saved = parseAllDocuments(savedSecrets).find((one) => one.getIn(['metadata', 'name']) === 'archive-keys');
+  writeFileSync(join(reader.folder, 'archive-keys.yaml'), `${saved}`);
   const keys = recipe('create-rehearsal-keys');
   await reader.typeTwice(keys.replace('READER', 'ACCESS-KEY'), () => kubectl.list('secrets'));
-  const apply = recipe('apply-rehearsal-overlay');
-  await reader.type(apply.replace('kubectl raftsman', `${process.execPath} ${mainFile}`));
+  await reader.type(recipe('apply-rehearsal-overlay'));
   await ready(kubectl, 'demo');
-  expect((await until('the data', () => onCluster(kubectl, 'demo', readData))).items).toEqual(items);
+  expect((await until('the data', () => asOperator(kubectl, 'demo', readData))).items).toEqual(items);
 
   await reader.type(recipe('end-rehearsal'));
   expect(await kubectl.get('namespace', namespace)).toBeUndefined();
-  expect((await onCluster(production, 'demo', readData)).items).toEqual(items);
+  expect((await asOperator(production, 'demo', readData)).items).toEqual(items);
   await production.run(['annotate', 'raftsnapshotstore/backups', 'raftsman.dev/check=after']);
   await untilArchived(production, 'demo');
   expect((await production.get('raftcluster', 'demo'))?.status?.['health']).toEqual({ state: 'Healthy' });
@@ -221,21 +245,21 @@ describe('under an admission rule that demands the label team', () => {
   let written: Written;
   let endRule: () => Promise<unknown>;
 
-  const labelled = (block: string) =>
-    block.replace(
-      'SECRET-KEY\n',
-      'SECRET-KEY --dry-run=client -o yaml | kubectl label --local -f - team=shop -o yaml | kubectl apply -f -\n',
+  const oneFile = () =>
+    withKnownKey().replace(
+      /--from-literal.*/g,
+      '$& --dry-run=client -o yaml | kubectl label --local -f - team=shop -o yaml | kubectl apply -f -',
     );
-  const oneFile = () => labelled(commandsOf(pageOf('docs/start/production.md'), 'One file')[0]!);
   const inherited = 'inheritedMetadata: {labels: {team: shop}, annotations: {example.com/owner: shop}}';
   const edits = {
     'metadata:\n': 'metadata:\n  labels: {team: shop}\n',
     'replicas: 3\n': `replicas: 3\n  ${inherited}\n`,
+    '  access:\n': '  secretTemplate: {labels: {team: shop}}\n  access:\n',
     '  s3:\n': `  ${inherited}\n  s3:\n`,
   };
   const expectData = async (where: Kubectl, cluster: string) =>
     expect(
-      differences(written.expected, (await until('the data', () => onCluster(where, cluster, readData))).items),
+      differences(written.expected, (await until('the data', () => asOperator(where, cluster, readData))).items),
     ).toEqual([]);
 
   beforeAll(async () => {
@@ -262,7 +286,7 @@ describe('under an admission rule that demands the label team', () => {
       staging.apply(example('cluster.yaml', { 'name: demo': 'name: older', 'replicas: 3': 'replicas: 1' })),
     );
     await ready(staging, 'older');
-    const data = await onCluster(staging, 'older', (target) => writeData(target, '/older', 10));
+    const data = await asOperator(staging, 'older', (target) => writeData(target, '/older', 10));
     await staging.run(['label', 'raftcluster/older', 'pvc/data-older-0', 'team=by-hand']);
     endRule = await demandLabel(there, namespaces, 'team', DENIAL);
     const patch = (spec: object) =>
@@ -277,7 +301,7 @@ describe('under an admission rule that demands the label team', () => {
       'shop',
       'shop',
     ]);
-    expect(differences(data.expected, (await onCluster(staging, 'older', readData)).items)).toEqual([]);
+    expect(differences(data.expected, (await asOperator(staging, 'older', readData)).items)).toEqual([]);
     await staging.run(['delete', 'raftcluster', 'older', '--cascade=foreground']);
   });
 
@@ -286,7 +310,7 @@ describe('under an admission rule that demands the label team', () => {
     const snapshots = (await there.list('raftsnapshots')) as unknown as RaftSnapshot[];
     const tested = snapshots.filter(({ status }) => status?.verification?.mode === 'Restore');
     expect(tested.map((one) => condition(one as never, 'Verified')?.status)).toEqual(['True']);
-    written = await onCluster(there, 'demo', (target) => writeData(target, '/shop', 100));
+    written = await asOperator(there, 'demo', (target) => writeData(target, '/shop', 100));
     await untilArchived(there, 'demo', ({ archivedRevision = 0 }) => archivedRevision >= written.revision);
   });
 
@@ -299,6 +323,8 @@ describe('under an admission rule that demands the label team', () => {
     const patch = JSON.stringify({ spec: { inheritedMetadata: { labels: { team: 'orders' } } } });
     for (const object of ['raftcluster/demo', 'raftsnapshotstore/backups'])
       await there.run(['patch', object, '--type=merge', '-p', patch]);
+    const ofSecret = patch.replace('inheritedMetadata', 'secretTemplate');
+    await there.run(['patch', 'raftclient/api', '--type=merge', '-p', ofSecret]);
 
     await until('the new label', async () => {
       const own = await there.list(MADE, '-l', 'app.kubernetes.io/managed-by=raftsman');
@@ -315,7 +341,7 @@ describe('under an admission rule that demands the label team', () => {
   test('the plugin takes a snapshot, restores it in place, and compacts', async () => {
     const user = await newPluginUser(there);
     await user.type('snapshot demo --name good');
-    await until('the mistake', () => user.type('connect demo -- etcdctl del --prefix /shop'));
+    await until('the mistake', () => user.type('connect demo --root -- etcdctl del --prefix /shop'));
     await user.type('restore demo snapshot good --yes');
     await expectData(there, 'demo');
     await user.type('compact demo --yes');
@@ -354,11 +380,11 @@ describe('under an admission rule that demands the label team', () => {
     const places = { '-n staging': `-n ${staging.namespace}`, 'examples/clone-nightly.yaml': file };
     const reader = await Reader.of(kubeconfig(), places);
     for (const night of ['/first', '/second']) {
-      await onCluster(staging, 'demo', (target) => writeData(target, '/staging', 10));
-      const { revision } = await onCluster(there, 'demo', (target) => writeData(target, night, 10));
+      await asOperator(staging, 'demo', (target) => writeData(target, '/staging', 10));
+      const { revision } = await asOperator(there, 'demo', (target) => writeData(target, night, 10));
       await untilArchived(there, 'demo', ({ archivedRevision = 0 }) => archivedRevision >= revision);
       await reader.type(recipe('clone-every-night'));
-      const [original, clone] = await Promise.all([there, staging].map((one) => onCluster(one, 'demo', readData)));
+      const [original, clone] = await Promise.all([there, staging].map((one) => asOperator(one, 'demo', readData)));
       expect(clone!.items).toEqual(original!.items);
     }
   });
@@ -383,12 +409,13 @@ describe('a busy cluster with users whose namespace is deleted and applied again
     const engine = { type, quotaBytes: QUOTA_BYTES, [type.toLowerCase()]: { users: { enabled: true } } };
     const reader = await newReader(there, secondBucket, {
       // Without TLS, the operator depends on root's password, which is lost with the namespace.
-      'replicas: 3': `replicas: 3\n  tls: {mode: Disabled}\n  engine: ${JSON.stringify(engine)}`,
+      [productionEngine]: `tls: {mode: Disabled}\n  engine: ${JSON.stringify(engine)}`,
+      '  access:': '  authentication: Password\n  access:',
       'everySeconds: 10': 'everySeconds: 1',
       'autoRestore:': '# autoRestore:',
       ...more,
     });
-    await reader.follow('docs/start/production.md', 'One file');
+    await reader.type(withKnownKey());
     await untilArchived(there, 'demo', ({ wantsSnapshotFor }) => wantsSnapshotFor === undefined);
     return there;
   }

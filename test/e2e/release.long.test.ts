@@ -3,10 +3,10 @@
  * @needs go root debian history conda
  */
 
-import { cpSync, readFileSync, rmSync } from 'node:fs';
+import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { parse } from 'yaml';
+import { parse, stringify } from 'yaml';
 import { debianArchive } from '../../hack/kubernetes/debian-image.ts';
 import { findCluster } from '../../hack/kubernetes/index.ts';
 import { architectures, ownArchitecture } from '../../hack/kubernetes/parts.ts';
@@ -16,6 +16,7 @@ import { readRecord } from '../../hack/kubernetes/record.ts';
 import { startPart } from '../../hack/kubernetes/sandbox.ts';
 import { platforms } from '../../hack/release/platforms.ts';
 import { fetchTools, type Tools } from '../../hack/release/tools.ts';
+import { kinds } from '../../src/api/kinds.ts';
 import { version } from '../../src/base/version.ts';
 import { cloneRepository, commitWorkTree, isolateTools, makeRelease, newKeys } from '../hack/release/clone.ts';
 import { type Gate, openGate } from '../hack/release/gate.ts';
@@ -81,7 +82,8 @@ test('a registry that goes away midway gets no tag, and another clone then relea
   await expect(makeRelease(first, variables)).rejects.toThrow(`gone away. This run has tagged nothing as ${version}`);
   gate.decide = () => 'pass';
   const digestOf = (name: string) => tools.crane('digest', `${registry}/${name}:${version}`);
-  for (const name of ['raftsman', 'charts/raftsman']) await expect(digestOf(name)).rejects.toThrow('_UNKNOWN');
+  for (const name of ['raftsman', 'charts/raftsman', 'charts/raftsman-cluster'])
+    await expect(digestOf(name)).rejects.toThrow('_UNKNOWN');
 
   const env = { COSIGN_KEY: readFileSync(key, 'utf8'), TZ: 'Asia/Tokyo', XDG_CACHE_HOME: newFolder() };
   const DEBIAN = textOf('dist/release/base-image.txt', first).trim();
@@ -105,6 +107,21 @@ test('the signatures hold, but not for another key or a changed file', async () 
   await expect(verify()).rejects.toThrow('did NOT match');
   cpSync((await newKeys(tools)).publicKey, join(reader.folder, 'cosign.pub'));
   await expect(verify()).rejects.toThrow('no matching signatures');
+});
+
+test('another chart gets the chart of a cluster from the registry, and the release has a schema for each kind', async () => {
+  const reader = await newReader();
+  const dependencies = [{ name: 'raftsman-cluster', version, repository: `oci://${registry}/charts` }];
+  writeFileSync(
+    join(reader.folder, 'Chart.yaml'),
+    stringify({ apiVersion: 'v2', name: 'shop', version, dependencies }),
+  );
+  const rendered = await reader.type(
+    'mkdir shop && mv Chart.yaml shop && helm dependency update --plain-http shop && helm template shop shop',
+  );
+  expect(rendered).toContain('kind: RaftCluster');
+  await reader.type(`cmp raftsman-cluster-${version}.tgz shop/charts/raftsman-cluster-${version}.tgz`);
+  expect(textOf('checksums.txt').match(/_v1alpha1\.json$/gm)).toHaveLength(kinds.length);
 });
 
 test.each([...architectures])(

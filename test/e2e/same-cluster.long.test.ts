@@ -16,7 +16,15 @@ import { patienceMs, until } from '../setup/until.ts';
 import { untilArchived, watchArchiving } from './archiving.ts';
 import { readData, writeData } from './data.ts';
 import type { Kubectl } from './kubectl.ts';
-import { kubeconfig, newNamespace, productionOnOneNode, ready, removeNamespace } from './namespace.ts';
+import {
+  archiveKeys,
+  kubeconfig,
+  newNamespace,
+  productionEngine,
+  productionOnOneNode,
+  ready,
+  removeNamespace,
+} from './namespace.ts';
 import { withOperator } from './operator.ts';
 import { recipe } from './pages.ts';
 import { newPluginUser } from './plugin-user.ts';
@@ -54,7 +62,7 @@ class Site {
       'mycompany-backups': bucket.bucket,
       '# endpoint: https://s3.example.com': `endpoint: ${bucket.endpoint}`,
       '# forcePathStyle': 'forcePathStyle',
-      'replicas: 3': `replicas: 3\n  engine: ${JSON.stringify(engine)}\n  allowedClients: ${JSON.stringify(allowed)}`,
+      [productionEngine]: `engine: ${JSON.stringify(engine)}\n  allowedClients: ${JSON.stringify(allowed)}`,
       '  verification: {mode: Restore}\n': '',
     });
   }
@@ -148,6 +156,7 @@ test(
         'archive-credentials',
         ...keys.map((one) => `--from-literal=${one}`),
       ]);
+      await there.apply(archiveKeys);
       await site.applyFile();
       await there.untilCondition('raftcluster', 'demo', { type: 'UsersReady', status: 'True' }, 600_000);
       site.password = atob((await there.get('secret', 'demo-root'))!.data!['password']!);
@@ -279,13 +288,14 @@ test(
 test('one cluster after the other is removed, and its backups stay', async () => {
   for (const [at, { there }] of sites.entries()) {
     const { reader } = await newPluginUser(there);
+    await there.run(['delete', 'raftclient', 'api']);
     await reader.type(recipe('remove-cluster') + recipe('remove-disks-and-secrets'));
     await until('nothing to be left', async () => (await reader.type(recipe('check-removal'))) === '');
     const left = await there.run(['get', 'raftsman,pods,secrets', '--selector=!job-name', '--output=name']);
     expect(left).toContain('/by-hand-1\n');
     expect(
       left.split('\n').filter((name) => !/^(raft(snapshot|snapshotstore|restore|compaction)\.|$)/.test(name)),
-    ).toEqual(['secret/archive-credentials']);
+    ).toEqual(['secret/archive-credentials', 'secret/archive-keys']);
     for (const other of sites.slice(at + 1)) await other.read();
   }
 });

@@ -1,5 +1,5 @@
 /**
- * A namespace is deleted while clients write, and only the Secret and production.yaml are applied again. Then it
+ * A namespace is deleted while clients write, and only the Secrets and production.yaml are applied again. Then it
  * happens again, to pods that get no time to end. `make disasters` runs it, and prints how many writes were lost.
  */
 
@@ -18,9 +18,18 @@ import { BULK, digestOfBulk, megabytes, writeBulk } from './bulk.ts';
 import { type KeyValue, readData, writeData } from './data.ts';
 import type { Kubectl } from './kubectl.ts';
 import { LiveCluster, processesOf, signalProcesses } from './live-cluster.ts';
-import { example, kubeconfig, newNamespace, productionOnOneNode, ready, removeNamespace } from './namespace.ts';
+import {
+  archiveKeys,
+  example,
+  kubeconfig,
+  newNamespace,
+  productionEngine,
+  productionOnOneNode,
+  ready,
+  removeNamespace,
+} from './namespace.ts';
 import { newPluginUser } from './plugin-user.ts';
-import { clientTls, onCluster, type Target } from './target.ts';
+import { asOperator, clientTls, type Target } from './target.ts';
 import { localNode } from './theirs/local.ts';
 import { type Acknowledged, WRITTEN, Writers } from './writers.ts';
 
@@ -34,7 +43,7 @@ beforeAll(async () => {
 });
 afterAll(() => bucket.close());
 
-/** The Secret, the cluster, the store and the two policies. */
+/** The credentials, the cluster, the store, the two policies, the client and the keys. */
 function listObjects(type: string, { credentials, endpoint } = bucket, more = {}): string[] {
   const { accessKeyId, secretAccessKey } = credentials;
   const stringData = { AWS_ACCESS_KEY_ID: accessKeyId, AWS_SECRET_ACCESS_KEY: secretAccessKey };
@@ -42,11 +51,11 @@ function listObjects(type: string, { credentials, endpoint } = bucket, more = {}
     'mycompany-backups': bucket.bucket,
     '# endpoint: https://s3.example.com': `endpoint: ${endpoint}`,
     '# forcePathStyle': 'forcePathStyle',
-    'replicas: 3': `replicas: 3\n  engine: ${JSON.stringify({ type, [type.toLowerCase()]: { users: { enabled: true } } })}`,
+    [productionEngine]: `engine: ${JSON.stringify({ type, [type.toLowerCase()]: { users: { enabled: true } } })}`,
     ...more,
   });
   const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'archive-credentials' }, stringData };
-  return [JSON.stringify(secret), ...file.split('---\n')];
+  return [JSON.stringify(secret), ...file.split('---\n'), archiveKeys];
 }
 
 /** Repeats `attempt` whatever comes of it, until `work` has ended. */
@@ -105,8 +114,8 @@ async function killAllPods(there: Kubectl): Promise<void> {
 
 /** `order`: in which the objects are applied again. */
 const losses = [
-  { what: 'is deleted', order: '13420', strike: async () => {} },
-  { what: 'is deleted, and its pods are killed', order: '04321', strike: killAllPods },
+  { what: 'is deleted', order: '1534260', strike: async () => {} },
+  { what: 'is deleted, and its pods are killed', order: '0654321', strike: killAllPods },
 ];
 
 interface Before {
@@ -224,15 +233,12 @@ test('the first bucket is lost with the namespace, and the copy brings the data 
   const offsite = [secret!, store!].map((one) =>
     one.replace('archive-credentials', 'offsite').replace('name: backups', 'name: offsite'),
   );
-  const withCopies = {
-    'replicas: 3': 'replicas: 3\n  engine: {type: Etcd}',
-    '  verification: {mode: Restore}': '  copies: [{storeName: offsite}]',
-  };
+  const withCopies = { '  verification: {mode: Restore}': '  copies: [{storeName: offsite}]' };
   const there = await newNamespace('e2e-same-file-copy');
   const { type, reader } = await newPluginUser(there);
   const apply = (first: S3Server) =>
     there.apply([...listObjects('Etcd', first, withCopies), ...offsite].join('\n---\n'));
-  const read = async () => (await until('the data', () => onCluster(there, 'demo', readData))).items;
+  const read = async () => (await until('the data', () => asOperator(there, 'demo', readData))).items;
   const statusOf = async () => ((await there.get('raftcluster', 'demo')) as unknown as RaftCluster).status!;
   const healthIs = (wanted: string) =>
     until(
@@ -254,8 +260,8 @@ test('the first bucket is lost with the namespace, and the copy brings the data 
     await ready(there, 'demo');
     await reportDelay(there, 'statefulset', 'demo');
     await untilArchived(there, 'demo');
-    await onCluster(there, 'demo', (target) => writeData(target, '/first', 100));
-    const { items, revision } = await onCluster(there, 'demo', readData);
+    await asOperator(there, 'demo', (target) => writeData(target, '/first', 100));
+    const { items, revision } = await asOperator(there, 'demo', readData);
     const copy = new S3Store(
       { bucket: bucket.bucket, endpoint: bucket.endpoint, prefix: 'raftsman', forcePathStyle: true },
       bucket,

@@ -35,8 +35,9 @@ export async function onCluster<T>(
   kubectl: Kubectl,
   cluster: string,
   work: (target: Target) => Promise<T>,
+  secretName = secretNames.client(cluster),
 ): Promise<T> {
-  const secret = await kubectl.get('secret', secretNames.client(cluster));
+  const secret = await kubectl.get('secret', secretName);
   const tls = secret?.data && clientTls(secret.data, cluster, kubectl.namespace);
   const forward = await kubectl.forward(`service/${cluster}-client`, 2379);
   try {
@@ -45,3 +46,7 @@ export async function onCluster<T>(
     forward.close();
   }
 }
+
+/** The same for a cluster with users: the operator's certificate opens all keys. */
+export const asOperator: typeof onCluster = (kubectl, cluster, work) =>
+  onCluster(kubectl, cluster, work, secretNames.operator(cluster));

@@ -19,11 +19,11 @@ export async function followTutorial(reader: Reader): Promise<void> {
     return blocks;
   };
   // Each block gets a new shell, so it needs again what the earlier ones have exported.
-  const exported = page.match(/^export .*\n/gm)!.join('');
+  const [exported] = /export .*\n/.exec(recipe('copy-plugin'))!;
   const type = (block: string) => reader.type(`HOME=$PWD\n${exported}${block}`);
   try {
     await type(step('1. Install')[0]!);
-    await type(recipe('tutorial-plugin'));
+    await type(recipe('copy-plugin'));
     expect(await type(step('2. Create a cluster')[0]!)).toContain('Needs you: No backup');
     const written = await onCluster(kubectl, 'demo', (target) => writeData(target, 'tutorial', 300));
     // A busy machine can cost a cluster its leader at any moment. A reader would then repeat a write.

@@ -19,7 +19,7 @@ import { example, kubeconfig } from './namespace.ts';
 import { withoutOperator } from './operator.ts';
 import { recipe } from './pages.ts';
 import { newPluginUser, type PluginUser } from './plugin-user.ts';
-import { onCluster } from './target.ts';
+import { asOperator } from './target.ts';
 import { localNode } from './theirs/local.ts';
 
 export function testUpkeepRecipes(findProduction: () => { kubectl: Kubectl; bucket: S3Server }): void {
@@ -30,14 +30,14 @@ export function testUpkeepRecipes(findProduction: () => { kubectl: Kubectl; buck
 
   beforeAll(async () => {
     ({ kubectl, bucket } = findProduction());
-    [user, cluster] = await Promise.all([newPluginUser(kubectl), LiveCluster.of(kubectl, 'demo')]);
+    [user, cluster] = await Promise.all([newPluginUser(kubectl), LiveCluster.of(kubectl, 'demo', 'operator')]);
   });
   afterAll(() => cluster.close());
 
   const type = (block: string) => user.reader.type(block);
-  const read = async (name = 'demo') => (await until('the data', () => onCluster(kubectl, name, readData))).items;
+  const read = async (name = 'demo') => (await until('the data', () => asOperator(kubectl, name, readData))).items;
   const write = (prefix: string, count: number) =>
-    until('the writes', () => onCluster(kubectl, 'demo', (target) => writeData(target, prefix, count)));
+    until('the writes', () => asOperator(kubectl, 'demo', (target) => writeData(target, prefix, count)));
   const create = (kind: string, name: string, spec: object) =>
     kubectl.apply(JSON.stringify({ apiVersion, kind, metadata: { name }, spec }));
   const untilTrue = (kind: string, name: string, type: string) =>
@@ -64,7 +64,8 @@ export function testUpkeepRecipes(findProduction: () => { kubectl: Kubectl; buck
     expect(await kubectl.get('raftsnapshot', 'kept')).toBeUndefined();
     await user.reader.type(recipe('save-store'));
     expect(await user.reader.type('stat -c %a store.yaml')).toContain('600');
-    const verify = `${process.execPath} ${mainFile} archive verify --store store.yaml --key ${key}`;
+    await user.type('save-secrets demo --file keys.yaml');
+    const verify = `${process.execPath} ${mainFile} archive verify --store store.yaml --keys keys.yaml --key ${key}`;
     expect(await type(verify)).toContain(`${(await read()).length} keys`);
   });
 
@@ -95,7 +96,7 @@ export function testUpkeepRecipes(findProduction: () => { kubectl: Kubectl; buck
     await write('/queue', 1_000);
     await create('RaftSnapshotPolicy', 'nightly', { ...policy, schedule: '* * * * *' });
     await until('a snapshot', async () => (await readPolicy('nightly')).lastSuccessfulTime, { everyMs: 1_000 });
-    await until('the deletion', () => user.type('connect demo -- etcdctl del --prefix /queue/'));
+    await until('the deletion', () => user.type('connect demo --root -- etcdctl del --prefix /queue/'));
     const [drop] = await until('the drop', async () => (await readPolicy('nightly')).keyDrops, { everyMs: 1_000 });
     await type(recipe('accept-key-drop').replace('2027-01-12T02:00:09Z', drop!.time));
     await until('the end of the hold', async () => !(await readPolicy('nightly')).keyDrops?.length);

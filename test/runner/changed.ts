@@ -35,7 +35,7 @@ export const alsoBelonging: Readonly<Record<string, string>> = {
   'src/tools/archive/kubeadm': 'e2e/kubeadm',
   'src/tools/plugin': 'e2e/check e2e/plugin',
   'src/tools/put-back': 'e2e/put-keys-back e2e/undelete',
-  charts: 'e2e/chart e2e/network-policies operator/start/',
+  charts: 'e2e/chart e2e/cluster-chart e2e/network-policies operator/start/',
   hack: 'e2e/demo e2e/local-kubernetes e2e/release package/',
 };
 

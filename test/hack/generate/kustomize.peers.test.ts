@@ -33,14 +33,13 @@ test.each([undefined, 'staging'])(
   'references follow namePrefix and secretGenerator, with the namespace %s',
   async (namespace) => {
     const folder = newFolder();
-    const examples = ['production.yaml', 'application.yaml'];
-    for (const file of examples) cpSync(join(root, 'examples', file), join(folder, file));
+    cpSync(join(root, 'examples/production.yaml'), join(folder, 'production.yaml'));
     cpSync(join(root, 'charts/kustomize'), join(folder, 'raftsman'), { recursive: true });
     writeFileSync(join(folder, 'more.yaml'), more.map((one) => JSON.stringify(one)).join('\n---\n'));
     const kustomization = {
       namespace,
       namePrefix: 'staging-',
-      resources: [...examples, 'more.yaml'],
+      resources: ['production.yaml', 'more.yaml'],
       components: ['raftsman'],
       secretGenerator: [{ name: 'archive-credentials', literals: ['AWS_ACCESS_KEY_ID=a'] }],
     };

@@ -9,7 +9,7 @@ import { run } from '../../../hack/kubernetes/command.ts';
 import { writeImage } from '../../../hack/kubernetes/images.ts';
 import { silent } from '../../../hack/kubernetes/progress.ts';
 import { publish } from '../../../hack/release/publish.ts';
-import { CHART, IMAGE } from '../../../hack/release/release.ts';
+import { CHART, CLUSTER_CHART, IMAGE, type Part } from '../../../hack/release/release.ts';
 import { chooseRepositories } from '../../../hack/release/repositories.ts';
 import { type Staging, startStaging } from '../../../hack/release/staging.ts';
 import { fetchTools, type Tools } from '../../../hack/release/tools.ts';
@@ -23,7 +23,7 @@ let server: Staging;
 let gate: Gate;
 let keys: { key: string; publicKey: string };
 let clone: string;
-let digests: { image: string; chart: string };
+let digests: Record<Part, string>;
 let team = 0;
 
 const registry = () => `127.0.0.1:${gate.port}/team-${team}`;
@@ -44,15 +44,15 @@ async function pushTiny(repository: string): Promise<string> {
 
 const readTags = () =>
   Promise.all(
-    [IMAGE, CHART].map(async (name) => {
+    [IMAGE, CLUSTER_CHART, CHART].map(async (name) => {
       const url = `http://${server.address}/v2/team-${team}/${name}/manifests/${version}`;
       return (await fetch(url, { method: 'HEAD' })).headers.get('docker-content-digest');
     }),
   );
 
 async function expectReleased(): Promise<void> {
-  expect(await readTags()).toEqual([digests.image, digests.chart]);
-  for (const name of [IMAGE, CHART])
+  expect(await readTags()).toEqual([digests.image, digests.clusterChart, digests.chart]);
+  for (const name of [IMAGE, CLUSTER_CHART, CHART])
     await tools.cosign(
       'verify',
       `--key=${keys.publicKey}`,
@@ -68,7 +68,7 @@ beforeAll(async () => {
   gate = await openGate(() => server.address);
   keys = await newKeys(tools);
   clone = await cloneRepository(await commitWorkTree());
-  digests = { image: await pushTiny(IMAGE), chart: await pushTiny(CHART) };
+  digests = { image: await pushTiny(IMAGE), clusterChart: await pushTiny(CLUSTER_CHART), chart: await pushTiny(CHART) };
 });
 
 beforeEach(() => {
@@ -96,7 +96,7 @@ test.each([
   [{}, {}, 'name a copy of it with DEBIAN='],
 ])('with %j and %j, nothing is tagged: %s', async (variables, env, message) => {
   await expect(release(variables, env)).rejects.toThrow(message);
-  expect(await readTags()).toEqual([null, null]);
+  expect(await readTags()).toEqual([null, null, null]);
 });
 
 test('an image with another Node.js is refused', async () => {
@@ -108,7 +108,7 @@ test('an image with another Node.js is refused', async () => {
   await writeImage(archive, name, files, {}, 'amd64');
   await tools.crane('push', archive, name);
   await expect(release({ DEBIAN: name })).rejects.toThrow(/older@sha256:\w+ has Node.js 26.10.0, but the tests ran on/);
-  expect(await readTags()).toEqual([null, null]);
+  expect(await readTags()).toEqual([null, null, null]);
 });
 
 test('a work tree with changes is refused, and they are named', async () => {
@@ -151,7 +151,7 @@ test('make release-key writes a key that cosign opens, and never replaces it', a
 test('another image under the version’s tag is not replaced', async () => {
   const other = await pushTiny(`team-${team}/${IMAGE}`);
   await expect(push()).rejects.toThrow(`${IMAGE}:${version} exists already`);
-  expect(await readTags()).toEqual([other, null]);
+  expect(await readTags()).toEqual([other, null, null]);
 });
 
 test('a registry with a password is refused before the build, and works with Docker’s login', async () => {
@@ -164,22 +164,22 @@ test('a registry with a password is refused before the build, and works with Doc
 });
 
 test.each([
-  ['the image', 1, false],
-  ['its signature', 2, false],
-  ['the chart', 3, false],
-  ['its signature', 4, false],
-  ['the first tag', 5, false],
-  ['the last tag', 6, true],
-])(
-  'if the registry refuses %s (manifest %i), the chart has no tag, and the next run finishes',
-  async (_, at, imageTagged) => {
-    let manifests = 0;
-    gate.decide = ({ method, url }) =>
-      method === 'PUT' && url!.includes('/manifests/') && ++manifests >= at ? 403 : 'pass';
-    await expect(push()).rejects.toThrow('run the same command again');
-    expect(await readTags()).toEqual([imageTagged ? digests.image : null, null]);
-    gate.decide = () => 'pass';
-    await push();
-    await expectReleased();
-  },
-);
+  ['the image', 1, 0],
+  ['its signature', 2, 0],
+  ['the chart of a cluster', 3, 0],
+  ['its signature', 4, 0],
+  ['the chart', 5, 0],
+  ['its signature', 6, 0],
+  ['the first tag', 7, 0],
+  ['the second tag', 8, 1],
+  ['the last tag', 9, 2],
+])('if the registry refuses %s (manifest %i), the chart has no tag, and the next run finishes', async (_, at, tags) => {
+  let manifests = 0;
+  gate.decide = ({ method, url }) =>
+    method === 'PUT' && url!.includes('/manifests/') && ++manifests >= at ? 403 : 'pass';
+  await expect(push()).rejects.toThrow('run the same command again');
+  expect(await readTags()).toEqual([tags > 0 ? digests.image : null, tags > 1 ? digests.clusterChart : null, null]);
+  gate.decide = () => 'pass';
+  await push();
+  await expectReleased();
+});

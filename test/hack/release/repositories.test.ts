@@ -6,7 +6,11 @@ test.each([
   ['example.com/team', 'oci://charts.example.com/raftsman', 'charts.example.com/raftsman'],
   ['docker.io/me', 'docker.io/me/raftsman-chart', 'docker.io/me/raftsman-chart'],
 ])('REGISTRY=%s CHART_REPOSITORY=%s puts the chart into %s', (registry, typed, chart) => {
-  expect(chooseRepositories(registry, typed)).toEqual({ image: `${registry}/raftsman`, chart });
+  expect(chooseRepositories(registry, typed)).toEqual({
+    image: `${registry}/raftsman`,
+    chart,
+    clusterChart: `${chart}-cluster`,
+  });
 });
 
 test.each([

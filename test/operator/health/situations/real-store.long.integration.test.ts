@@ -40,13 +40,17 @@ const bucket = () => ({ bucket: s3.bucket, prefix: 'raftsman', endpoint: s3.endp
 const setSecret = ({ client, namespace }: Ground, name: string, stringData: object) =>
   client.apply(secrets, { apiVersion: 'v1', kind: 'Secret', metadata: { name, namespace }, stringData } as never);
 
-/** The schedules never come, since a run in the middle of a situation would change it. */
+/**
+ * The schedules never come, since a run in the middle of a situation would change it. No situation is about users, and
+ * only one about encryption.
+ */
 async function applyProduction(ground: Ground, store: object = {}): Promise<void> {
   const file = readFileSync(new URL('../../../../examples/production.yaml', import.meta.url), 'utf8');
   for (const { kind, metadata, spec } of parseAllDocuments(file).map((one) => one.toJS())) {
+    if (kind === 'RaftClient') continue;
     const changed = {
-      RaftCluster: { tls: { mode: 'Disabled' } },
-      RaftSnapshotStore: { s3: { ...spec.s3, ...bucket() }, ...store },
+      RaftCluster: { tls: { mode: 'Disabled' }, engine: undefined, storage: { size: '13Gi' } },
+      RaftSnapshotStore: { s3: { ...spec.s3, ...bucket() }, encryption: undefined, ...store },
     }[kind as string] ?? { schedule: '0 0 1 1 *' };
     await ground.create(shownKinds.find((one) => one.kind === kind)!, metadata.name, { ...spec, ...changed });
   }

@@ -29,7 +29,9 @@ test("the manual's table is the rule", () => {
 test.each(['Embedded', 'Etcd'])('the file for production fits its quota with %s, and not one of 8 GiB', (type) => {
   const { spec } = parseAllDocuments(read('examples/production.yaml'))[0]!.toJS();
   const fits = (engine: object) =>
-    Object.values(sizeMember(clusterOf('c', { ...spec, engine }).spec)).map(({ fits }) => fits);
+    Object.values(
+      sizeMember(clusterOf('c', { ...spec, engine: { ...engine, [type.toLowerCase()]: spec.engine.embedded } }).spec),
+    ).map(({ fits }) => fits);
   expect(fits({ type })).toEqual([true, true]);
   expect(fits({ type, quotaBytes: 8192 * MIB })).toEqual([false, false]);
 });
