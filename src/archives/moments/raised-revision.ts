@@ -17,6 +17,11 @@ const MAX_REVISION = 1e15;
 /** Each restore gains one step on the clock. A larger lead comes from a point whose time is wrong. */
 const MAX_LEAD = 1000 * revisionStep;
 
+/** OpenResty writes numbers with 14 digits, so APISIX would round a longer revision, and miss changes. */
+const MAX_SHORT_REVISION = 1e14;
+/** A clock that begins then stays within 14 digits for 30 years. */
+const SHORT_SINCE_MS = Date.UTC(2026, 0);
+
 /** The first and the last point of each history. `prefix`: `namespace/cluster/`. */
 export async function readKnownRevisions(store: Store, prefix: string, options: PastOptions): Promise<RevisionTime[]> {
   const { histories } = await readPast(store, prefix, { ...options, skipsEncrypted: true });
@@ -34,14 +39,16 @@ export async function readKnownRevisions(store: Store, prefix: string, options: 
 
 /**
  * The result grows with `nowMs` faster than any etcd writes, so a later restore is higher even if nothing was archived
- * in between. An earlier restore may have begun ahead of the clock. Then this one stays ahead of that one.
+ * in between. An earlier restore may have begun ahead of the clock. Then this one stays ahead of that one. The clock of
+ * a Kubernetes begins in 1970, since its nodes may have seen such a revision, and cannot all be restarted.
  */
-export function chooseRaisedRevision(known: readonly RevisionTime[], nowMs: number): number {
+export function chooseRaisedRevision(known: readonly RevisionTime[], nowMs: number, isKubernetes: boolean): number {
   const highest = known.reduce((most, { revision }) => Math.max(most, revision), 0);
+  const sinceMs = isKubernetes || highest >= MAX_SHORT_REVISION ? 0 : SHORT_SINCE_MS;
   const lead = known
-    .map(({ revision, time }) => revision + revisionStep - indexAt(time))
+    .map(({ revision, time }) => revision + revisionStep - indexAt(time - sinceMs))
     .reduce((most, index) => (index <= MAX_LEAD ? Math.max(most, index) : most), 0);
-  const revision = Math.max(highest + revisionStep, indexAt(nowMs) + lead);
+  const revision = Math.max(highest + revisionStep, indexAt(nowMs - sinceMs) + lead);
   if (revision < MAX_REVISION) return revision;
   throw new ArchiveError(
     'ARCHIVE_REVISION_TOO_HIGH',

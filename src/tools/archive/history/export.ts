@@ -20,14 +20,17 @@ export async function exportMoment(command: ExportCommand, io: Terminal, signal:
   if (!force) await refuseTaken(target, undefined, 'choose another name, or add --force', signal);
   await withSource(command, io, signal, async (source) => {
     const past = await openExported(source, command, io);
-    const raisedTo = raisesRevision ? chooseRaisedRevision(await source.listRevisions(past), Date.now()) : undefined;
+    const isKubernetes = (await listKeysAt(past.history, past.revision, isLandmarkKey, signal)).size > 0;
+    const raisedTo = raisesRevision
+      ? chooseRaisedRevision(await source.listRevisions(past), Date.now(), isKubernetes)
+      : undefined;
     const { keys } = await writeAside(to, (file) => writeMoment(past, file, raisedTo, signal), { overwrite: force });
     const note = noteTo(io);
     if (past.baseKey !== undefined)
       note('users and roles are those of the snapshot: archived changes do not have them');
     if (past.baseKey !== undefined && !withHistory && !raisesRevision)
       note('the file has no earlier revisions. To keep them, add --with-history');
-    if (!raisesRevision && (await listKeysAt(past.history, past.revision, isLandmarkKey, signal)).size > 0)
+    if (!raisesRevision && isKubernetes)
       note(
         'these are the data of a Kubernetes. If you restore them at a lower revision than its nodes have seen, these miss all changes. For a restore, export without --raise-revision=false and --with-history',
       );

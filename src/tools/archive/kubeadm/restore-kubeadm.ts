@@ -114,7 +114,7 @@ async function rehearse(run: NodeRun, past: HistoryAtMoment, examined: Examined)
   const { keys } = await writeMoment(
     past,
     file,
-    chooseRaisedRevision([{ revision: past.revision, time: 0 }], Date.now()),
+    chooseRaisedRevision([{ revision: past.revision, time: 0 }], Date.now(), true),
     signal,
   ).catch((error: unknown) => Promise.reject(withPlace(error, `the data in ${tmpdir()}`)));
   const built: Verdict = {
@@ -170,7 +170,7 @@ async function restore(run: NodeRun, source: OpenedSource, past: HistoryAtMoment
     request: command.request,
     moment: describePast(past),
     startedAt: new Date(now).toISOString(),
-    revision: chooseRaisedRevision(known, now) + 1,
+    revision: chooseRaisedRevision(known, now, true) + 1,
     peerUrl,
     others,
     replaced: examined.replaced,

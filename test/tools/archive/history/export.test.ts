@@ -94,6 +94,8 @@ test('the data of a Kubernetes get a warning unless the revision is raised, and 
   const before = indexAt(Date.now());
   expect(await exportRaised('--raise-revision', file)).toBeGreaterThanOrEqual(before);
   expect((await exportAsItIs(...source)).err).not.toContain('Kubernetes');
+  // APISIX rounds a longer one.
+  expect(await exportRaised(...source)).toBeLessThan(1e14);
 });
 
 test.each([
