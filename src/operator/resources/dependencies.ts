@@ -272,7 +272,7 @@ export function createViews(manager: Manager, clock: Clock, namespace?: string):
         runningOfFleet: (snapshot) => (snapshot.status?.completionTime === undefined ? byLabel(FLEET)(snapshot) : []),
         proof: isProving,
       },
-      (snapshot) => asDeletedIfExpired(markSnapshot(snapshot)),
+      (snapshot) => asDeletedIfExpired(markSnapshot(snapshot), clock.now()),
     ),
     policies: new Latest(partOf(policies, isOfOne), clock, isOfOne),
     fleets: new Latest(partOf(policies, isFleet), clock, isFleet),

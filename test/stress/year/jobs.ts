@@ -34,7 +34,10 @@ export function deleteRecord({ records, time }: State, name: string): void {
 export function expireRecord(state: State, name: string): void {
   const one = state.records.get(name)!;
   const annotations = { ...one.metadata.annotations, [EXPIRED]: state.time };
-  state.records.set(name, asDeletedIfExpired({ ...one, metadata: { ...one.metadata, annotations } }));
+  state.records.set(
+    name,
+    asDeletedIfExpired({ ...one, metadata: { ...one.metadata, annotations } }, Date.parse(state.time)),
+  );
 }
 
 /** Returns whether a record has changed. */

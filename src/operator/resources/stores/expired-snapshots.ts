@@ -32,9 +32,14 @@ export function isSingleToDelete({ metadata: { labels = {}, annotations = {} }, 
 export const losesArchive = (snapshot: Live<RaftSnapshot>): boolean =>
   isSingleToDelete(snapshot) || readExpiry(snapshot) !== undefined;
 
-/** For the cache: all controllers then see a marked snapshot as one that is deleted, and held by the finalizer. */
-export function asDeletedIfExpired(snapshot: Live<RaftSnapshot>): Live<RaftSnapshot> {
+/**
+ * For the cache: all controllers then see a marked snapshot as one that is deleted, and held by the finalizer. A future
+ * time is no yes, so they see it as an unclear mark.
+ */
+export function asDeletedIfExpired(snapshot: Live<RaftSnapshot>, now: number): Live<RaftSnapshot> {
   const { metadata } = snapshot;
+  if (Date.parse(metadata.annotations?.[EXPIRED] ?? '') > now)
+    return { ...snapshot, metadata: { ...metadata, annotations: { ...metadata.annotations, [EXPIRED]: 'later' } } };
   const time = readExpiry(snapshot);
   if (time === undefined || metadata.deletionTimestamp !== undefined) return snapshot;
   return { ...snapshot, metadata: { ...metadata, deletionTimestamp: time, finalizers: [ARCHIVE_FINALIZER, STAND_IN] } };

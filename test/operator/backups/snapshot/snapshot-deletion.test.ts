@@ -186,7 +186,10 @@ describe.each([
     snapshotOf('n', { deletionPolicy: 'Delete' }, status, { ...metadata, ...more });
   const done = { key, completionTime: deleted };
   const marked = (value: string, status: object = done, annotations: object = {}) =>
-    asDeletedIfExpired(ofPolicy(status, { annotations: { 'raftsman.dev/expired': value, ...annotations } }));
+    asDeletedIfExpired(
+      ofPolicy(status, { annotations: { 'raftsman.dev/expired': value, ...annotations } }),
+      Date.parse(deleted),
+    );
 
   test('gets no finalizer, and loses a stored one', () => {
     expect(kinds(look({ snapshot: ofPolicy({}) }))).not.toContain('addFinalizer');
@@ -207,6 +210,8 @@ describe.each([
     ['no', true],
     ['0', true],
     ['', true],
+    ['2099-12-31', true],
+    ['2026-11-22T23:00:00Z', true],
   ])('stays with the mark "%s", and warns: %s', (value, warns) => {
     const { actions } = plan(look({ snapshot: marked(value) }));
     expect(actions.map(({ kind }) => kind).filter((kind) => kind !== 'status')).toEqual(warns ? ['event'] : []);

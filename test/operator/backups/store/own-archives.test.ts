@@ -117,7 +117,7 @@ test.each<[string, number, object, object]>([
   const held = new StoreTotals(fakeDependencies({ views }).views);
   held.now(key, store, { sums: { count: 2, bytes: 20, newest: at(2) }, own: held.own(key, store) });
   records = [a];
-  held.noteDeleted(key, asDeletedIfExpired(snapshotWith(annotations)));
+  held.noteDeleted(key, asDeletedIfExpired(snapshotWith(annotations), Date.now()));
   expect(held.now(key, store)).toMatchObject({ count, bytes: 10 * count });
 });
 
