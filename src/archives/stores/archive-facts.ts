@@ -10,6 +10,7 @@ import { fork } from '../../api/fork.ts';
 import { keyDrop } from '../../api/key-drop.ts';
 import { count, flag, text, time } from '../../api/schema.ts';
 import { archiveFacts } from '../../api/snapshot.ts';
+import { isArchiveKey } from './archive-key.ts';
 import { listWarnings } from './judge-use.ts';
 import { recordNote } from './record-note.ts';
 import { isColdError, type Store, type StoreCallOptions, type StoredObject, StoreError } from './store.ts';
@@ -64,7 +65,6 @@ const schema = Type.Object({
 
 export type ArchiveFacts = Omit<Type.Static<typeof schema>, 'version'>;
 
-const archive = /-[0-9a-f]{8}\.snap$/;
 const beside = /-[0-9a-f]{8}\.json$/;
 
 /**
@@ -72,7 +72,7 @@ const beside = /-[0-9a-f]{8}\.json$/;
  * it.
  */
 export function keyOfFacts(key: string): string | undefined {
-  return archive.test(key) ? key.replace(/snap$/, 'json') : undefined;
+  return isArchiveKey(key) ? key.replace(/snap$/, 'json') : undefined;
 }
 
 export function isKeyOfFacts(key: string): boolean {

@@ -88,3 +88,6 @@ export async function readFirst<T>(
   }
   throw failure;
 }
+
+/** Whether its name is one that restores find. */
+export const isArchiveKey = (key: string): boolean => /-[0-9a-f]{8}\.snap$/.test(key);

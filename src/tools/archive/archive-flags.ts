@@ -4,6 +4,7 @@ import { isNamespaceName } from '../../api/names.ts';
 import { archiveKey } from '../../archives/contract/archive-key.ts';
 import { type SourceKind, sourceKinds } from '../../archives/format/sources/source.ts';
 import { type Compression, compressions } from '../../archives/format/types.ts';
+import { isArchiveKey } from '../../archives/stores/archive-key.ts';
 import { type FlagValues, isVerb, parseFlags, parseOutput, parseVerb, UsageError, type Verb } from './flag-table.ts';
 import {
   type DiffCommand,
@@ -130,6 +131,10 @@ export function parseArchiveCommand(argv: readonly string[]): ArchiveCommand {
 /** Without `--key`, an archive in a store gets a key that restores find, in the folder of `--cluster`. */
 function parseSaveTarget(values: FlagValues, rest: readonly string[]): Pick<SaveCommand, 'place' | 'cluster'> {
   const { store, key, cluster: typed } = values;
+  if (key !== undefined && `/${key}`.includes(`/${typed}/`) && !isArchiveKey(key))
+    throw new UsageError(
+      `--key is "${key}", and restores of ${typed} would not find it. Leave --key out, and write --cluster NAMESPACE/NAME`,
+    );
   if (store === undefined || key !== undefined || rest.length > 0)
     return { place: parsePlace('save', values, rest), cluster: typed ?? '' };
   if (typed === undefined) throw new UsageError('--store needs --cluster NAMESPACE/NAME, or --key');

@@ -101,7 +101,7 @@ const flags = {
   endpoints: `  --endpoints URL[,URL...]   the URLs of the members for clients. The first one that sends a whole snapshot is used`,
   local: `  --local                    instead of --endpoints: the etcd of this node, of kubeadm, k3s or RKE2. It needs root. For put-back, it
                              also stands for --into local and --at before-deletion`,
-  cluster: `  --cluster NAME             save: the name of the cluster, which is stored in the archive. With --store and no --key,
+  cluster: `  --cluster NAME             save: the name of the cluster, which is stored in the archive. With --store,
                              write NAMESPACE/NAME. list: only archives of this cluster`,
   'cluster-id': `  --cluster-id ID            one of several histories under the name in --cluster, such as that of a lost cluster that was
                              created again. A command that needs it lists the IDs`,

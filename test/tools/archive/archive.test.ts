@@ -249,6 +249,8 @@ describe('raftsman archive', () => {
       [['save', '--local', '--store', 's', '--cluster', 'demo'], 'use NAMESPACE/NAME, such as default/demo'],
       [['save', '--local', '--store', 's', '--cluster', 'shop/a/'], 'such as default/demo'],
       [['save', '--local', '--store', 's', '--cluster', 'shop.changes/demo'], 'use names as in Kubernetes'],
+      [['save', '--local', '--store', 's', '--cluster', 'a/demo', '--key', 'a/demo/tuesday.snap'], 'Leave --key out'],
+      [['save', '--local', '--store', 's', '--cluster', 'demo', '--key', 'p/a/demo/tuesday.snap'], 'Leave --key out'],
       [['verify', '--nonsense', 'x'], 'unknown flag --nonsense'],
       [['save', '--endpoint', 'http://a', 'x'], 'unknown flag --endpoint: did you mean --endpoints?'],
       [['verify', '--force', 'x'], 'verify does not take --force'],
