@@ -43,6 +43,7 @@ const unchecked: Readonly<Record<string, string>> = {
   sleep: 'no program of ours',
   mkdir: 'no program of ours',
   install: 'no program of ours',
+  umask: 'no program of ours',
   chmod: 'no program of ours',
   ln: 'no program of ours',
   kubeadm: 'no program of ours',

@@ -84,6 +84,7 @@ test.each(engines)('$type: a plain etcd serves the keys, history, leases and use
     const [count, compare] = [recipe('leave-count-keys'), recipe('leave-compare-keys')];
     expect(await user.type(count)).toBe(`"Count" : ${content.keys.length}\n`);
     expect(await user.type(compare)).toBe('equal\n');
+    expect(await user.type('stat -c %a old.txt new.txt')).toBe('600\n600\n');
     expect(await contentOf(plain, revision)).toEqual(content);
 
     // The comparison shows a writer that was not stopped.
