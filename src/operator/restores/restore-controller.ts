@@ -214,6 +214,7 @@ async function observe(
     store,
     target,
     newestOf: sourceCluster && !awaitsData(sourceCluster) ? sourceCluster : undefined,
+    sourcePolicies: newest && views.policies.cache.byIndex('cluster', keyBeside(restore, newest.clusterName)),
     changesStoreName: findChangesPolicy(views, targetKey)?.spec.storeName,
     policyStores: views.policies.cache.byIndex('cluster', targetKey).map(({ spec }) => spec.storeName),
     changesStores: isInPlace ? listChangesStores(views, target) : [],

@@ -22,6 +22,7 @@ import { expireJobs } from './put-back/put-back-status.ts';
 import type { PutBackFacts } from './put-back/put-back-types.ts';
 import { planEnd, planWait } from './restore-status.ts';
 import type { RestoreAction, RestoreObserved, RestorePlan } from './restore-types.ts';
+import { askAfterDrop } from './source/after-drop.ts';
 import { freeDeletedDisks } from './source/deleted-disks.ts';
 
 /** The controller observes the facts of one kind. Those of the others are empty. */
@@ -50,6 +51,8 @@ function planByKind(observed: AnyRestoreObserved, now: Date): RestorePlan {
   const { unknownFields } = restore.metadata;
   if (unknownFields !== undefined && (restore.status?.archive ?? restore.status?.replacement) === undefined)
     return planWait(observed, 'SpecNotKnown', unknownFields, now);
+  const question = askAfterDrop(observed, now);
+  if (question) return question;
   if (!restore.spec.target.cluster) return planNewCluster(observed, now);
   if (isForFirstStart(restore, observed.target)) return planFirstStart(observed, now);
   const product = productOf(observed.target);

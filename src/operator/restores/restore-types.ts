@@ -2,6 +2,7 @@
 
 import type { AnyCluster, NewClusterSpec, RaftCluster } from '../../api/cluster.ts';
 import type { Product } from '../../api/external.ts';
+import type { RaftSnapshotPolicy } from '../../api/policy.ts';
 import type { RaftRestore, RaftRestoreStatus } from '../../api/restore.ts';
 import type { RaftSnapshot } from '../../api/snapshot.ts';
 import type { RaftSnapshotStore } from '../../api/store.ts';
@@ -36,6 +37,8 @@ export interface RestoreObserved extends ServersObserved {
   readonly progress?: JobProgress;
   /** The cluster whose newest archive or revision is wanted, if it exists. */
   readonly newestOf?: Live<AnyCluster> | undefined;
+  /** The policies of that cluster, which may be gone. */
+  readonly sourcePolicies?: readonly RaftSnapshotPolicy[] | undefined;
   /** The store in which a policy archives the changes of the target. */
   readonly changesStoreName?: string | undefined;
   /** The store of each of the target's policies. */

@@ -1,6 +1,10 @@
-/** `--highest-of`: a restore must begin above every revision that its target's name has had. */
+/**
+ * `--highest-of`: a restore must begin above every revision that its target's name has had. Only restores of clusters
+ * that will serve clients have this flag, so these also learn of a drop.
+ */
 import { isArchiveResult, type JobOutcome } from '../../archives/contract/job-result.ts';
 import { isDenied } from '../../archives/stores/archive-presence.ts';
+import { withDropWarning } from './earlier-drop.ts';
 import type { ArchiveWork, Job } from './job.ts';
 
 /**
@@ -8,11 +12,13 @@ import type { ArchiveWork, Job } from './job.ts';
  */
 export async function withHighestRevision<T extends JobOutcome>(
   { given, log }: Job,
-  { store, keys, signal }: ArchiveWork,
-  result: T,
+  work: ArchiveWork,
+  verified: T,
 ): Promise<T> {
   const prefix = given['highest-of'];
-  if (prefix === undefined || !isArchiveResult(result)) return result;
+  if (prefix === undefined || !isArchiveResult(verified)) return verified;
+  const { store, keys, signal } = work;
+  const result = await withDropWarning(work, verified, log);
   const { readKnownRevisions } = await import('../../archives/moments/raised-revision.ts');
   try {
     const known = await readKnownRevisions(store, prefix, { keys, signal });

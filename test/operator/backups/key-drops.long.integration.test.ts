@@ -11,6 +11,7 @@ import { join } from 'node:path';
 import { pipeline } from 'node:stream';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { findCondition } from '../../../src/api/conditions.ts';
 import { timestamp } from '../../../src/api/timestamp.ts';
 import { keyOfFacts } from '../../../src/archives/stores/archive-facts.ts';
 import { methods } from '../../../src/etcd/methods.ts';
@@ -129,6 +130,34 @@ test('the commands that status prints list the lost keys and put them back, whic
     expect(await on.get(kinds.snapshot, full)).toMatchObject({ spec: { held: true }, status: { keptFor: 'held' } });
   }));
 
+test('a restore of the newest backup names the drop and waits, also once that is accepted, until it is answered', () =>
+  server.on('newest', async (on) => {
+    const { data, accept } = await loseKeys(on);
+    await on.condition(kinds.policy, 'p', 'KeysDropped', { reason: 'SnapshotHeld' });
+    const words = ['restore', 'c', 'newest', 'backup', '-n', on.namespace, '--yes'];
+    const { code, stderr } = await launchWith(server.kubeconfig, words).ended;
+    expect(code).not.toBe(0);
+    expect(stderr).toContain(`RaftSnapshot "${full}" has the 120 keys from before`);
+    expect(stderr).toMatch(/kubectl raftsman changes c .*--what delete/);
+    expect(stderr).not.toContain('newest backup --prefix');
+    expect(stderr).toMatch(new RegExp(`probably snapshot ${empty}\\s+\\(revision \\d+, 1 key`));
+    const [waiting] = (await on.client.listAll(kinds.restore, { namespace: on.namespace })).items;
+    expect(await restore(on, 'named', { snapshotName: full }, newCluster('d', {}))).toMatchObject({
+      reason: 'Succeeded',
+    });
+    expect(Object.keys(await everythingOf(on, 'd-0'))).toEqual(Object.keys(data));
+    await accept();
+    await on.until(kinds.policy, 'p', (one) => one?.status?.keyDrops === undefined);
+    const { name } = waiting!.metadata;
+    const ref = { namespace: on.namespace, name };
+    await on.client.patch(kinds.restore, ref, { spec: { acknowledge: 'yes' } });
+    const asked = await on.until(kinds.restore, name, (one) => one?.status?.observedGeneration === 2);
+    expect(asked?.status).toMatchObject({ acknowledge: waiting!.status!.acknowledge });
+    await on.client.patch(kinds.restore, ref, { spec: { acknowledge: waiting!.status!.acknowledge } });
+    await on.condition(kinds.restore, name, 'Complete', { status: 'True' });
+    expect(Object.keys(await everythingOf(on, 'c-0'))).toEqual(['lock']);
+  }));
+
 test('a mass deletion is reported after a restore in place, whose snapshot has begun before it ended', () =>
   server.on('restored', async (on) => {
     await Promise.all([volumeStore(on), createCluster(on, 'c')]);
@@ -177,6 +206,11 @@ test('status shows the drop, and the hold returns after all objects were lost', 
     const { spec } = (await on.get(kinds.store, 'archives'))!;
     await client.delete(kinds.policy, { namespace, name: 'p' });
     for (const name of [full, later]) await client.delete(kinds.snapshot, { namespace, name });
+    // Without a policy, only the store shows the drop.
+    const source = { newest: place };
+    expect(await restore(on, 'unasked', source, newCluster('empty', {}))).toMatchObject({ reason: 'Succeeded' });
+    const verified = findCondition((await on.get(kinds.restore, 'unasked'))?.status?.conditions, 'Verified');
+    expect(verified?.message).toContain(`Archive "${key}" has the 120 keys from before`);
     await client.delete(kinds.store, { namespace, name: 'archives' });
     await on.until(kinds.store, 'archives', (one) => one === undefined);
     await on.create(kinds.store, 'archives', { ...spec, earlierArchives: 'Owned' });

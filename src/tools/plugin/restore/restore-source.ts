@@ -2,16 +2,21 @@
 
 import type { AnyCluster } from '../../../api/cluster.ts';
 import { findCondition } from '../../../api/conditions.ts';
-import { raftSnapshot } from '../../../api/kinds.ts';
+import { raftSnapshot, raftSnapshotPolicy } from '../../../api/kinds.ts';
+import { isFleet } from '../../../api/policy.ts';
 import type { RaftRestoreSpec } from '../../../api/restore.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import { timestamp } from '../../../api/timestamp.ts';
 import { DAMAGED_WORDS, OUTVOTED_WORDS } from '../../../archives/stores/judge-use.ts';
+import { capitalize } from '../../../base/capitalize.ts';
 import { findLastMoment } from '../../../operator/health/changes-words.ts';
+import { describeKeyDrops } from '../../../operator/health/key-drop-words.ts';
 import { takenAt } from '../../../operator/health/lost-histories.ts';
 import { snapshotRows } from '../../../operator/health/rows.ts';
 import type { ChangesRow } from '../../../operator/health/shown.ts';
-import { isAbsent, isDamaged, isOutvoted } from '../../../operator/resources/backups/restorable.ts';
+import { isAbsent, isDamaged, isOutvoted, isSound } from '../../../operator/resources/backups/restorable.ts';
+import { describeDropBefore } from '../../../operator/resources/key-drops/drop-before.ts';
+import { listReportedDrops } from '../../../operator/resources/key-drops/holds.ts';
 import { notFound } from '../../../operator/resources/words/not-found.ts';
 import { describeContents } from '../../../operator/resources/words/units.ts';
 import { findArchivedChanges } from '../changes-policy.ts';
@@ -38,6 +43,8 @@ export interface DescribedSource {
   readonly laterWrites?: string;
   /** Set if the data may be a snapshot with archived changes. */
   readonly mayUseChanges?: boolean;
+  /** The user was told that the data lack many keys, and how to get these back. */
+  readonly isAfterDrop?: boolean;
 }
 
 /**
@@ -52,6 +59,30 @@ export async function findSource(
   cluster: AnyCluster | undefined,
 ): Promise<DescribedSource> {
   if ('snapshot' in moment) return snapshotNamed(session, moment.snapshot, clusterName);
+  const found = await findMoment(session, clusterName, moment, cluster);
+  const isAfterDrop = ('newest' in moment || 'last' in moment) && (await tellOfDrop(session, found.source));
+  return { ...found, isAfterDrop };
+}
+
+async function tellOfDrop(session: Session, source: RaftRestoreSpec['source']): Promise<boolean> {
+  const policies = (await session.visible(raftSnapshotPolicy)).filter((policy) => !isFleet(policy));
+  if (policies.every((policy) => listReportedDrops(policy).length === 0)) return false;
+  const snapshots = await session.visible(raftSnapshot);
+  const found = describeDropBefore(source, policies, snapshots);
+  if (found === undefined) return false;
+  const own = snapshots.filter(({ spec }) => spec.clusterName === found.policy.spec.clusterName);
+  session.screen.tell(`${capitalize(found.words)}.`);
+  for (const { words, command } of describeKeyDrops(found.policy, own)?.steps ?? [])
+    session.screen.tell(words ?? '', command);
+  return true;
+}
+
+async function findMoment(
+  session: Session,
+  clusterName: string,
+  moment: Exclude<PastMoment, { snapshot: unknown }>,
+  cluster: AnyCluster | undefined,
+): Promise<DescribedSource> {
   const namespace = otherNamespace(session);
   if (namespace !== undefined) return findInNamespace(session, namespace, clusterName, moment);
   const changes = await findArchivedChanges(session, clusterName);
@@ -148,9 +179,24 @@ async function findNewestArchive(
     );
   return {
     source: { newest },
-    data: `those in the newest good archive in ${describeStore(storeName, clusterId)}`,
+    data: `those in the newest good archive in ${describeStore(storeName, clusterId)}${await nameNewest(session, newest)}`,
     time: notAfter === undefined ? FOUND_LATER : `${describeTime(session, notAfter, zone)} or earlier`,
   };
+}
+
+/** Empty unless a RaftSnapshot tells. The store may have newer archives than those. */
+async function nameNewest(
+  session: Session,
+  { clusterName, storeName, clusterId, notAfter }: NonNullable<RaftRestoreSpec['source']['newest']>,
+): Promise<string> {
+  const snapshots = otherNamespace(session) === undefined ? await session.visible(raftSnapshot) : [];
+  const [newest] = snapshots
+    .filter(({ spec }) => spec.clusterName === clusterName && spec.storeName === storeName)
+    .filter((snapshot) => isSound(snapshot) && (clusterId === undefined || clusterId === snapshot.status?.clusterId))
+    .filter((snapshot) => notAfter === undefined || takenAt(snapshot) <= Date.parse(notAfter))
+    .sort((a, b) => takenAt(b) - takenAt(a));
+  const contents = describeContents(newest?.status ?? {});
+  return newest ? `, probably snapshot ${newest.metadata.name}${contents && ` (${contents})`}` : '';
 }
 
 /** Empty unless archived changes go on after the snapshot. */

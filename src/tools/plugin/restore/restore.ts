@@ -111,7 +111,10 @@ async function restoreAll(session: Session, order: Order): Promise<void> {
     if (!flags.yes) await askToGoOn(session);
   } else if (!productOf(cluster)) {
     // Vault, Nomad and Consul have a question of their own, once the archive has been read.
-    await askToReplace(session, order, [...facts, ...describeEffects(cluster, known, isOwnHistory, restoreUsers)]);
+    await askToReplace(session, order, known, [
+      ...facts,
+      ...describeEffects(cluster, known, isOwnHistory, restoreUsers),
+    ]);
   }
   const run = await session.client.create(raftRestore, {
     ...manifest,
@@ -156,9 +159,10 @@ function describeStart(cluster: AnyCluster): string {
 async function askToReplace(
   session: Session,
   { name, moment, momentWords }: Order,
+  { isAfterDrop }: DescribedSource,
   facts: readonly Fact[],
 ): Promise<void> {
-  if (!('undo' in moment) && otherNamespace(session) === undefined)
+  if (!('undo' in moment) && otherNamespace(session) === undefined && !isAfterDrop)
     await adviseGentleWay(session, name, moment, momentWords);
   tellFacts(session, REPLACES, name, facts);
   if (!session.flags.yes) await askToGoOn(session);
