@@ -514,12 +514,17 @@ export const restoreStatus = Type.Object(
         {
           uid: text('The UID of the RaftCluster.', 64),
           lineage: integer('The lineage of its data.', { minimum: 1, maximum: 1_000_000 }),
+          revision: Type.Optional(count('Its revision.')),
           firstStart: Type.Optional(flag('Whether the cluster had no data yet, and waited for them.')),
         },
         { description: 'The data that the cluster held when the operator first saw this restore.' },
       ),
     ),
     acknowledge: Type.Optional(text('The value for spec.acknowledge, while the restore asks for it.', 63)),
+    waitingSince: Type.Optional(time('The time since which a restore into a running cluster waits for a repair.')),
+    longWaitSince: Type.Optional(
+      time('The beginning of its last wait of ten minutes or more. If clients have written, it then asks again.'),
+    ),
     replacement: Type.Optional(replacement),
     backupUsers: Type.Optional(backupUsers),
     endedKeys: Type.Optional(count('The number of keys that were deleted, because the restore ended their leases.')),

@@ -133,7 +133,7 @@ export function planWait(
   // anything.
   const runsLater =
     restore.spec.target.cluster && !restore.status?.replacement && !facts.acknowledge && !productOf(target);
-  const message = runsLater ? `${why}. This restore will run by itself: delete it if you do not want that` : why;
+  const message = runsLater ? `${why}. This restore may run by itself: delete it if you do not want that` : why;
   const before = findCondition(restore.status?.conditions, 'Complete');
   const status = restoreStatus(restore, [incomplete(reason, message)], now, facts);
   const actions: RestoreAction[] = same(status, restore.status) ? [] : [{ kind: 'status', status }];

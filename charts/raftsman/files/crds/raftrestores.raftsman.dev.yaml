@@ -7,7 +7,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "749"
+    raftsman.dev/extent: "752"
 spec:
   group: raftsman.dev
   names:
@@ -3314,6 +3314,12 @@ spec:
                       format: int32
                       minimum: 1
                       maximum: 1000000
+                    revision:
+                      description: Its revision.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
                     firstStart:
                       description: Whether the cluster had no data yet, and waited for them.
                       type: boolean
@@ -3321,6 +3327,14 @@ spec:
                   description: The value for spec.acknowledge, while the restore asks for it.
                   type: string
                   maxLength: 63
+                waitingSince:
+                  description: The time since which a restore into a running cluster waits for a repair.
+                  type: string
+                  format: date-time
+                longWaitSince:
+                  description: The beginning of its last wait of ten minutes or more. If clients have written, it then asks again.
+                  type: string
+                  format: date-time
                 replacement:
                   description: The progress of a restore that replaces the data of an existing cluster.
                   type: object

@@ -19,6 +19,7 @@ import { phrasesOfExisting } from '../restore-types.ts';
 import { planSafetySnapshot } from '../source/safety-snapshot.ts';
 import { planSource } from '../source/verifying-archive.ts';
 import { goalOf } from './goal.ts';
+import { noteWait } from './long-wait.ts';
 import { beginWithoutData } from './lost-disks.ts';
 import { findMomentInMembers } from './moment-in-members.ts';
 import { findInPlaceObstacle, goalObstacle } from './obstacles.ts';
@@ -44,25 +45,30 @@ export function planInPlace(observed: ExistingObserved, now: Date): RestorePlan 
   if (!isThere) return stop(observed, explainMissingCluster(restore), now);
   const seen = { ...observed, target };
   if (status?.replacement) return keepServer(seen, now, (serverWait) => planReplacement(seen, now, { serverWait }));
-  if (status?.orderedFor === undefined) return recordOrder(seen, now);
+  return status?.orderedFor ? noteWait(seen, planBeginning(seen, now), now) : recordOrder(seen, now);
+}
+
+function planBeginning(seen: WithCluster, now: Date): RestorePlan {
+  const { restore, target } = seen;
   const early = outdatedOrder(seen, now) ?? findInPlaceObstacle(seen, now) ?? questionOf(seen);
-  if (early) return stop(observed, early, now);
+  if (early) return stop(seen, early, now);
   const goal = goalOf(seen);
   if (goal === undefined) return readSource(seen, now);
-  if (observed.volumes?.isPending) return { actions: [] };
-  if (isObstacle(goal)) return stop(observed, goal, now);
+  if (seen.volumes?.isPending) return { actions: [] };
+  if (isObstacle(goal)) return stop(seen, goal, now);
   const late = goalObstacle(seen, goal);
-  if (late) return stop(observed, late, now);
+  if (late) return stop(seen, late, now);
   if (hasLostAllData(target))
     return afterServerStart(seen, now, (server) => acquireLock(seen, now) ?? beginWithoutData(seen, goal, now, server));
   return (
-    planSafetySnapshot(observed, restore.spec.target.cluster?.safetyStoreName, now) ??
+    planSafetySnapshot(seen, restore.spec.target.cluster?.safetyStoreName, now) ??
     afterServerStart(seen, now, (server) => planReplacement(seen, now, { server }))
   );
 }
 
 function recordOrder({ restore, target, replacedLineage }: WithCluster, now: Date): RestorePlan {
-  const orderedFor = { uid: target.metadata.uid, lineage: replacedLineage ?? target.status?.lineage ?? 1 };
+  const { lineage = 1, revision } = target.status ?? {};
+  const orderedFor = { uid: target.metadata.uid, lineage: replacedLineage ?? lineage, revision };
   const message = `RaftCluster "${target.metadata.name}" is looked at`;
   const verifying = { type: 'Complete', status: 'False', reason: 'Verifying', message } as const;
   const status = restoreStatus(restore, restore.status?.conditions ? [] : [verifying], now, { orderedFor });

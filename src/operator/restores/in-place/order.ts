@@ -19,6 +19,7 @@ import { readNotedRestores } from '../../resources/replacement/restores-note.ts'
 import { notFound } from '../../resources/words/not-found.ts';
 import { hashOf } from '../../runtime/manifests.ts';
 import type { Obstacle, WithCluster } from '../existing-cluster/existing-cluster.ts';
+import { explainLongWait } from './long-wait.ts';
 
 /** A tool that applies a cluster and its restore together may create them in any order. */
 const TOGETHER_MS = 60_000;
@@ -73,9 +74,11 @@ export function questionOf(observed: WithCluster): Obstacle | undefined {
   const { restore, target } = observed;
   const ofOrder = explainRisk(observed);
   const isLost = hasLostAllData(target);
-  const risk = [ofOrder, explainDiskRisk(observed)].filter(Boolean).join('. Also, ') || undefined;
-  // An answer from before the loss does not accept it.
-  const facts = [restore.metadata.uid, target.metadata.uid, target.status?.lineage, ...(isLost ? [REBUILD] : [])];
+  const ofWait = isLost ? undefined : explainLongWait(observed);
+  const risk = [ofOrder, ofWait, explainDiskRisk(observed)].filter(Boolean).join('. Also, ') || undefined;
+  // An answer from before the loss or the wait does not accept it.
+  const news = isLost ? [REBUILD] : ofWait ? [restore.status?.longWaitSince] : [];
+  const facts = [restore.metadata.uid, target.metadata.uid, target.status?.lineage, ...news];
   const acknowledge = `${isLost && !ofOrder ? REBUILD : 'replace-'}${hashOf(facts).slice(0, 6)}`;
   if (risk === undefined || restore.spec.acknowledge === acknowledge) return undefined;
   const words = `${risk}. Nothing was changed: delete this RaftRestore if you do not want it.`;

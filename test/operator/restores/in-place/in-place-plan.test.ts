@@ -118,6 +118,65 @@ describe('an archive of 80 MB is judged by the disks that its data will get', ()
   });
 });
 
+describe('a restore that has waited', () => {
+  const at = (minutes: number) => new Date(now.getTime() + minutes * 60_000);
+  const source = { archive: { storeName: 's', key: archiveResult.key } };
+  const broken = { store: storeOf('s', false) };
+  const written = target({}, { ...serving, revision: 8 });
+  const ordered = (revision?: number) => restoreInto(source, { orderedFor: { uid: 'uid-of-c', lineage: 1, revision } });
+
+  /** Plans until the status rests, or a Job is created. */
+  function settle(first: Live<RaftRestore>, minutes: number, more: Partial<AnyRestoreObserved> = {}) {
+    let restore = first;
+    for (let round = 0; round < 3; round++) {
+      const { actions } = planRestore(look({ restore, store: storeOf(), ...written, ...more }), at(minutes));
+      restore = { ...restore, status: actions.find((action) => action.kind === 'status')?.status ?? restore.status };
+      if (actions.some(({ kind }) => kind === 'createJob')) break;
+    }
+    return restore;
+  }
+  const reasonOf = ({ status }: RaftRestore) => findCondition(status?.conditions, 'Complete')?.reason;
+  const answer = (restore: Live<RaftRestore>) => ({
+    ...restore,
+    spec: { ...restore.spec, acknowledge: restore.status?.acknowledge },
+  });
+
+  test.each([
+    [9, 7, 'Verifying'],
+    [10, 7, 'NeedsAcknowledgement'],
+    [10, 8, 'Verifying'],
+    [10, undefined, 'NeedsAcknowledgement'],
+  ])('for %i minutes since revision %s, with the cluster at 8: %s', (minutes, revision, reason) => {
+    const waiting = settle(settle(ordered(revision), 0, broken), minutes, broken);
+    expect(reasonOf(waiting)).toBe('StoreNotReady');
+    expect(reasonOf(settle(waiting, minutes))).toBe(reason);
+  });
+
+  test('asks with a new value after each long wait, and the time for the answer is none', () => {
+    const first = settle(settle(ordered(7), 0, broken), 10);
+    const going = settle(answer(settle(first, 60)), 60);
+    expect(reasonOf(going)).toBe('Verifying');
+    const second = settle(settle(going, 61, broken), 71);
+    expect(reasonOf(second)).toBe('NeedsAcknowledgement');
+    expect(second.status?.acknowledge).not.toBe(first.status?.acknowledge);
+  });
+
+  test.each([
+    ['works', {}, 'Verifying'],
+    ['gets no pod', { 'uid-of-r-verify': 'serviceaccount "backup" not found' }, 'NeedsAcknowledgement'],
+  ])('while its Job %s: then %j, %s', (_, refusedPods, reason) => {
+    const jobs = [jobOf('r-verify', ownerOf('RaftRestore', 'r'))];
+    const begun = settle(settle(ordered(7), 0), 0, { jobs, refusedPods });
+    expect(reasonOf(settle(begun, 30, { jobs }))).toBe(reason);
+  });
+
+  test('under an earlier release counts from its creation', () => {
+    const stored = restoreInto(source, { conditions: [condition('Complete', 'False', 'StoreNotReady')] });
+    const createdAt = (Date.parse(stored.metadata.creationTimestamp) - now.getTime()) / 60_000;
+    expect(reasonOf(settle(stored, createdAt + 10))).toBe('NeedsAcknowledgement');
+  });
+});
+
 describe('members that would ignore the rules for leases and users', () => {
   const judge = (engine: object, image: string, own: string = settings.image) =>
     completeIn(look({ ...target({ engine }, { ...serving, image }), settings: { ...settings, image: own } }));
@@ -270,7 +329,7 @@ describe('before the data of a cluster are replaced', () => {
     const complete = completeIn(look(more));
     expect(complete).toMatchObject({ status: 'False', reason });
     expect(complete?.message).toMatch(words);
-    expect(complete?.message).toMatch(/will run by itself: delete it if you do not want that$/);
+    expect(complete?.message).toMatch(/may run by itself: delete it if you do not want that$/);
   });
 
   test.each<[string, Partial<AnyRestoreObserved>]>([
