@@ -10,6 +10,7 @@ cluster:
   storage: {size: 13Gi}
 
 # The RaftSnapshotStore NAME-backups. Without one, backups go to a volume, which is lost with this Kubernetes cluster.
+# A later change of its place moves no backup: the earlier ones stay where they are, and restores no longer find them.
 store: {}
 
 # That volume's PersistentVolumeClaim, NAME-archives. It stays after `helm uninstall`.

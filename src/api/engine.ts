@@ -106,5 +106,15 @@ export const engine = Type.Object(
     ),
     ...engineSettings,
   },
-  { description: 'The engine that the members run, and its settings.', default: {} },
+  {
+    description: 'The engine that the members run, and its settings.',
+    default: {},
+    ...rules({
+      // Earlier releases have stored such clusters, which must still take other changes.
+      rule: "oldSelf.hasValue() || (self.type == 'Etcd' ? has(self.etcd.users) || !self.embedded.?users.?enabled.orValue(false) : has(self.embedded.users) || !self.etcd.?users.?enabled.orValue(false))",
+      optionalOldSelf: true,
+      message:
+        'users are set only for the engine that this cluster does not run, so clients would need no login: use spec.engine.etcd.users with type Etcd, and spec.engine.embedded.users with type Embedded',
+    }),
+  },
 );

@@ -109,6 +109,8 @@ const clusters: readonly Typed[] = [
   ['tls: {extraNames: ["https://db.example.com:2379"]}', 'spec.tls.extraNames must be DNS names'],
   ['tls: {extraNames: [*.example.com]}', 'yaml'],
   ['tls: {extraName: [db.example.com]}', 'unknown field "spec.tls.extraName"'],
+  ['engine: {type: Etcd, embedded: {users: {enabled: true}}}', 'use spec.engine.etcd.users with type Etcd'],
+  ['engine: {etcd: {users: {enabled: true}}}', 'spec.engine.embedded.users with type Embedded'],
   ['maintenanceWindow: "0 2 * * *"', 'spec.maintenanceWindow'],
   ['maintenanceWindow: {schedule: "0 24 * * *"}', 'spec.maintenanceWindow.schedule has a number out of range'],
   ['maintenanceWindow: {schedule: "2:00"}', 'spec.maintenanceWindow.schedule must be five cron fields'],

@@ -58,7 +58,7 @@ export function planServer(observed: ServersObserved, server: ArchiveServer, now
   if (!job) return { actions: [create], wait: starting };
   if (state.kind === 'failed' && state.permanent)
     return { actions: [], wait: { message: `${subject} has failed: ${state.message}`, isHopeless: true } };
-  if (state.kind === 'starting' && state.nextTry) return { actions: state.nextTry, wait: starting };
+  if (state.kind === 'starting' && state.nextTry) return { actions: [...state.nextTry, create], wait: starting };
   const remedies = remedy(job, state, wanted);
   // The next Job gets another certificate and another token.
   if (hasEnded(job, state) || remedies.some(({ kind }) => kind === 'deleteJob'))

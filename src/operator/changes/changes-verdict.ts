@@ -6,6 +6,7 @@ import { describeLead } from '../../base/clock-difference.ts';
 import { progressPort } from '../../engines/member-containers.ts';
 import type { Manifest } from '../../kube/objects.ts';
 import { withCure } from '../resources/jobs/job-state.ts';
+import { isOverQuota } from '../resources/scheduling/next-try.ts';
 import { storeFor } from '../resources/stores/store-readiness.ts';
 import { inShort } from '../runtime/event-words.ts';
 import type { ChangesObserved } from './changes-types.ts';
@@ -78,7 +79,11 @@ function judgeArchiving(
   const usual = `changes are archived in RaftSnapshotStore "${observed.storeName}" every ${wanted.everySeconds} s${shared}${clock}${users}${times}`;
   const outdated = situation.job?.metadata.name === job.metadata.name ? undefined : findJobObstacle(situation);
   if (outdated?.reason === 'JobNotStarting') {
-    const message = `Job "${job.metadata.name}" archives changes with earlier settings, because ${outdated.message}. If there is room for only one pod, delete Job "${job.metadata.name}"`;
+    // After any other refusal, no Job would take its place.
+    const room = isOverQuota(outdated.message)
+      ? `. If there is room for only one pod, delete Job "${job.metadata.name}"`
+      : '';
+    const message = `Job "${job.metadata.name}" archives changes with earlier settings, because ${outdated.message}${room}`;
     return { status: 'True', reason: 'JobOutdated', message };
   }
   if (datesAheadSeconds !== undefined) {

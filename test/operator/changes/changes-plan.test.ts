@@ -179,6 +179,7 @@ describe('an outdated Job', () => {
       reason: 'JobOutdated',
       message: expect.stringContaining('ErrImagePull'),
     });
+    expect(condition?.message).not.toContain('delete Job');
     expect(events).toEqual(['Warning JobOutdated']);
   });
 });

@@ -167,7 +167,7 @@ test.concurrent('a member whose new pod is refused returns as it was, no other r
     await calm(ground);
     await setQuota(ground, '2Gi');
     await change(ground, memory('1Gi'));
-    const { conditions, health } = await wentBack(ground);
+    const { conditions, advice } = await wentBack(ground);
     expect(findCondition(conditions, 'Progressing')?.message).toMatch(/^c-\d: .*exceeded quota: team/);
     expect(await listLimits(ground)).toEqual(['1Gi', '512Mi', '512Mi']);
     const before = await uids(ground);
@@ -179,7 +179,7 @@ test.concurrent('a member whose new pod is refused returns as it was, no other r
     await change(ground, { paused: false });
     await wentBack(ground);
     expect(await uids(ground)).toEqual(before);
-    const [, ...words] = health!.command!.split(' ');
+    const [, ...words] = advice!.find(({ condition }) => condition === 'Progressing')!.steps![0]!.command.split(' ');
     await promisify(execFile)(await tool('kubectl'), ['--kubeconfig', server.kubeconfig, ...words]);
     await until(async () => (await listLimits(ground)).join() === '1Gi,1Gi,1Gi');
     await calm(ground);

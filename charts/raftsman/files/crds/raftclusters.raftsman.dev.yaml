@@ -174,6 +174,13 @@ spec:
                     etcd:
                       heartbeatMilliseconds: 100
                       electionMilliseconds: 1000
+                  x-kubernetes-validations:
+                    - rule: "oldSelf.hasValue() || (self.type == 'Etcd' ? has(self.etcd.users) ||
+                        !self.embedded.?users.?enabled.orValue(false) : has(self.embedded.users) ||
+                        !self.etcd.?users.?enabled.orValue(false))"
+                      optionalOldSelf: true
+                      message: "users are set only for the engine that this cluster does not run, so clients would need no login: use
+                        spec.engine.etcd.users with type Etcd, and spec.engine.embedded.users with type Embedded"
                   properties:
                     type:
                       description: "The engine that the members run. Embedded: Raftsman's own engine, which speaks etcd's v3 protocol. Etcd:

@@ -5,7 +5,7 @@ import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { VerificationMode } from '../../../api/verification.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { isOfOriginal } from '../../resources/backups/archive-ownership.ts';
-import { expiries } from '../../resources/jobs/job-state.ts';
+import { expiries, readJob, remedy } from '../../resources/jobs/job-state.ts';
 import { VERIFY } from '../../resources/labels.ts';
 import { storeFor } from '../../resources/stores/store-readiness.ts';
 import { warning } from '../../runtime/event-words.ts';
@@ -67,7 +67,7 @@ function planRequested(observed: VerificationObserved, now: Date): VerificationP
   const { snapshot, jobs } = observed;
   const request = isOfOriginal(snapshot) ? undefined : requestOf(snapshot);
   // An operator that was stopped right after the verdict has left the restored cluster.
-  if (!request) return { actions: [...expiries(jobs, now), ...withoutRestore(observed)] };
+  if (!request) return { actions: [...expiries(jobs, now), ...helpNoting(observed, now), ...withoutRestore(observed)] };
   if (request.mode)
     return { actions: [{ kind: 'status', status: markWanted(snapshot, request.mode, now, request.text) }] };
   const { status } = snapshot;
@@ -80,6 +80,10 @@ function planRequested(observed: VerificationObserved, now: Date): VerificationP
     ],
   };
 }
+
+/** The Job that notes a restore test in the store runs after the verdict. */
+const helpNoting = ({ jobs, pods, refusedPods }: VerificationObserved, now: Date) =>
+  jobs.flatMap((job) => remedy(job, readJob(job, pods, now, refusedPods), undefined));
 
 function planRemovals(observed: VerificationObserved): VerificationAction[] {
   return [...withoutJobs(observed), ...withoutRestore(observed)];

@@ -17,13 +17,16 @@ import { spanWords } from '../time-words.ts';
 import { findWithStatus, quoteCondition, readCondition } from './conditions.ts';
 import { CHANGING, defineFinding, defineTrouble, NEEDS_YOU, NOTE } from './entry.ts';
 
+const describeStall = (reason: string | undefined): string =>
+  reason === 'UpdateRefused' ? 'Kubernetes refuses its new pods' : 'A change cannot go on';
+
 export const stalled = defineTrouble({
   id: 'Stalled',
   weight: { ...NEEDS_YOU, followsOutage: false },
   manual: 'A change is refused, or waits for you.',
   find(cluster: AnyCluster) {
     const condition = findWithStatus(cluster, 'Stalled', 'True');
-    const title = awaitsData(cluster) ? 'It waits for its data' : 'A change cannot go on';
+    const title = awaitsData(cluster) ? 'It waits for its data' : describeStall(condition?.reason);
     const quoted = quoteCondition(cluster, title, condition, 'edit');
     const updated = condition?.reason === 'MemberNotReady' ? cluster.status?.operation?.member : undefined;
     if (updated !== undefined) quoted?.tells.push(`member/${updated}`);

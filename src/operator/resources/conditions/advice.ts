@@ -14,6 +14,16 @@ export const advise = (words: string, ...commands: readonly string[]): Advised =
         advice: { words, steps: commands.map((command) => ({ command })) },
       };
 
+export type Step = NonNullable<Advice['steps']>[number];
+
+/** Screens with room for one command show the last, so that one never gives up data. */
+export function offerSteps(why: string, steps: readonly Step[]): Advised {
+  const sentences = steps.map(({ words, command }, at) =>
+    at === steps.length - 1 ? `${words} ${command}` : `${words} "${command}"`,
+  );
+  return { message: [why, ...sentences].join('. '), advice: { words: `${why}. Your choices`, steps: [...steps] } };
+}
+
 /** Empty if the condition advises nothing. A screen then prints its message whole. */
 export function findAdvice({ status }: Pick<AnyCluster, 'status'>, type: string): Advice {
   const source = repeatsProgress({ status }, type) ? 'Progressing' : type;

@@ -175,7 +175,7 @@ export function jobManifest(input: JobInput): JobManifest {
   const access = describeAccess(input, several);
   const given = server?.resources ?? template.resources;
   const resources = jobResources(given, members, input.isUrgent);
-  const next = listNextResources(given, findMemberPods(input));
+  const next = listNextResources(resources, given, members);
   const container = withTemplateSettings<Container>(
     {
       name: JOB_CONTAINER,
@@ -267,10 +267,6 @@ export function jobManifest(input: JobInput): JobManifest {
     },
   };
 }
-
-/** Undefined unless Raftsman runs the members. */
-const findMemberPods = ({ settings, worksFor }: JobInput): PodTemplate | undefined =>
-  worksFor && !('external' in worksFor) ? memberPods(settings, worksFor) : undefined;
 
 /** What the pod needs to reach its stores. */
 function describeAccess({ verb, args, store }: JobInput, several: Stores | undefined) {

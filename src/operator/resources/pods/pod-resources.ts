@@ -41,14 +41,20 @@ export function jobResources(
 }
 
 /**
- * What a Job tries if Kubernetes refuses its default resources: those of the members, under what a user has `given`.
- * Without members, it ends with none. That comes last, since a LimitRange may then reserve its whole maximum.
+ * What a Job tries if Kubernetes refuses its `own` resources, under what a user has `given`. Those of the members come
+ * first, but Kubernetes may have refused their last edit too. None come last, since a LimitRange may then reserve its
+ * whole maximum.
  */
-export function listNextResources(given: Resources | undefined, members: PodTemplate | undefined): Resources[] {
-  const usual = (members && initResources(members)) ?? memberResources;
-  return [usual, ...(members ? [] : [{}])].map(
-    (resources) => mergePodTemplates({ resources }, { resources: given }).resources ?? {},
-  );
+export function listNextResources(own: Resources, given: Resources | undefined, members: Resources = {}): Resources[] {
+  const under = (resources: Resources, over = given) =>
+    mergePodTemplates({ resources }, { resources: over }).resources ?? {};
+  const tries = [
+    Object.keys(members).length > 0 ? initResources({ resources: members })! : [],
+    under(own, memberResources),
+    memberResources,
+    {},
+  ].flat();
+  return tries.map((resources) => under(resources));
 }
 
 /**

@@ -13,17 +13,20 @@ import { findOwn } from '../pods/pods.ts';
 export const concernsResources = (refusal: string): boolean =>
   /\b(cpu|memory|ephemeral-storage|resources|requests|limits)\b/i.test(refusal);
 
+export const isOverQuota = (refusal: string): boolean => refusal.includes('exceeded quota');
+
 /** The same Job with the next resources, if these may end the refusal. */
 export function makeNextTry({ metadata, spec }: Job, refusal: string | undefined): Manifest | undefined {
   const { [NEXT_RESOURCES]: noted = '[]', ...annotations } = metadata.annotations ?? {};
   if (refusal === undefined || !concernsResources(refusal)) return undefined;
-  const [resources, ...later] = JSON.parse(noted) as Container['resources'][];
   const { selector: _, template, ...rest } = spec;
   const pod = template?.spec;
-  if (!resources || !pod) return undefined;
   // A quota has room again when another Job ends. A larger Job might never fit.
-  if (/exceeded quota/.test(refusal) && memoryOf(resources) >= memoryOf(findOwn(pod.containers)?.resources))
-    return undefined;
+  const most = isOverQuota(refusal) ? memoryOf(findOwn(pod?.containers)?.resources) : undefined;
+  const [resources, ...later] = (JSON.parse(noted) as Container['resources'][]).filter(
+    (next) => most === undefined || memoryOf(next) < most,
+  );
+  if (!resources || !pod) return undefined;
   const change = (container: Container): Container => ({ ...container, resources });
   // Kubernetes has put the Job's uid into the selector and into these labels.
   const labels = Object.entries(template.metadata?.labels ?? {}).filter(([key]) => !key.endsWith('controller-uid'));

@@ -26,19 +26,31 @@ function jobWith(...next: object[]): Job {
   };
 }
 
+const own = { requests: { cpu: '10m', memory: '128Mi' }, limits: { memory: '512Mi' } };
+const last = [{ ...own, ...usual }, usual, {}];
+
 test.each([
-  ['members as they are by default', undefined, {}, [usual]],
-  ['members with resources', undefined, { resources: memory('1Gi') }, [memory('1Gi')]],
-  ['members too small for a process of Raftsman', undefined, { resources: memory('64Mi') }, [memory('256Mi')]],
-  ['no members', undefined, undefined, [usual, {}]],
-  [
-    'a limit that a user wrote',
-    memory('200Mi'),
-    { resources: { requests: { cpu: '1', memory: '1Gi' }, limits: { memory: '1Gi' } } },
-    [{ requests: { cpu: '1', memory: '200Mi' }, limits: { memory: '200Mi' } }],
-  ],
-])('the next resources with %s', (_, given, members, expected) => {
-  expect(listNextResources(given, members)).toEqual(expected);
+  ['members as they are by default', {}, last],
+  ['no members', undefined, last],
+  ['members with resources', memory('1Gi'), [memory('1Gi'), ...last]],
+  ['members too small for a process of Raftsman', memory('64Mi'), [memory('256Mi'), ...last]],
+])('the next resources with %s', (_, members, expected) => {
+  expect(listNextResources(own, undefined, members)).toEqual(expected);
+});
+
+test('each try has the limit that a user wrote, and no request above it', () => {
+  const tries = listNextResources(own, memory('200Mi'), { requests: { memory: '1Gi' }, limits: { memory: '1Gi' } });
+  expect(tries.map(({ requests, limits }) => [requests?.['memory'], limits?.['memory']])).toEqual([
+    ['200Mi', '200Mi'],
+    ['128Mi', '200Mi'],
+    ['128Mi', '200Mi'],
+    [undefined, '200Mi'],
+  ]);
+});
+
+test('under a full quota, a Job skips the tries that are no smaller', () => {
+  const next = makeNextTry(jobWith(memory('4Gi'), usual, memory('256Mi')), OVER_QUOTA) as Job;
+  expect(next.spec.template?.spec?.containers[0]?.resources).toEqual(memory('256Mi'));
 });
 
 test.each([

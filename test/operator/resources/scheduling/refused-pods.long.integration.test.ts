@@ -2,10 +2,14 @@
  * Pods in a Kubernetes that refuses some of them, because of a quota on limits, a policy on user ids, or a missing
  * account.
  */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { findCondition, isTrue } from '../../../../src/api/conditions.ts';
+import { keyOfFacts } from '../../../../src/archives/stores/archive-facts.ts';
 import { jobs, namespaces, pods } from '../../../../src/kube/kinds.ts';
 import type { Manifest, ResourceType } from '../../../../src/kube/objects.ts';
+import { VERIFY } from '../../../../src/operator/resources/labels.ts';
 import { until } from '../../../setup/until.ts';
 import { type Ground, kinds, type Plane, plane, small, volumeStore } from '../plane.ts';
 
@@ -126,8 +130,24 @@ test.concurrent.each([
       target: { newCluster: { name: 'd', spec } },
     });
     await ground.condition(kinds.restore, 'r', 'Complete', { status: 'True' });
+    // Jobs must not take the resources of an edit that Kubernetes has refused.
+    await client.patch(kinds.cluster, { namespace, name: 'c' }, { spec: { podTemplate: limits('32Gi') } });
+    await ground.condition(kinds.cluster, 'c', 'Progressing', { reason: 'UpdateRefused' });
+    await ground.create(kinds.restore, 'back', { source: { snapshotName: 'n' }, target: { cluster: { name: 'c' } } });
+    await ground.condition(kinds.restore, 'back', 'Complete', { status: 'True' });
   }),
 );
+
+test.concurrent('under a LimitRange, the store learns of a restore test', () =>
+  server.on('noted', async (ground) => {
+    await createRange(ground, { min: { cpu: '50m' } });
+    const disk = await volumeStore(ground);
+    await ground.create(kinds.cluster, 'c', { ...small, replicas: 1 });
+    const order = { clusterName: 'c', storeName: 'archives' };
+    await ground.create(kinds.snapshot, 'n', order, { annotations: { [VERIFY]: 'Restore' } });
+    const { status } = await ground.condition(kinds.snapshot, 'n', 'Verified', { status: 'True' });
+    await until(() => readFileSync(join(disk, keyOfFacts(status!.key!)!), 'utf8').includes('"Restore"'));
+  }));
 
 test.concurrent('resources that a user wrote stay, and a Job that is still refused names their field', () =>
   server.on('written', async (ground) => {

@@ -16,8 +16,8 @@ metadata:
     velero.io/exclude-from-backup: "true"
   annotations:
     raftsman.dev/store: s
-    raftsman.dev/next-resources: '[{"requests":{"cpu":"100m","memory":"128Mi"}}]'
-    raftsman.dev/runs: 533ca989544f9334
+    raftsman.dev/next-resources: '[{"requests":{"cpu":"100m","memory":"128Mi"},"limits":{"memory":"512Mi"}},{"requests":{"cpu":"100m","memory":"128Mi"}},{}]'
+    raftsman.dev/runs: 6ed0e9286c20ddf2
   ownerReferences:
     - apiVersion: raftsman.dev/v1alpha1
       kind: RaftRestore

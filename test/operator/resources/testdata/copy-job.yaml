@@ -15,8 +15,8 @@ metadata:
     velero.io/exclude-from-backup: "true"
   annotations:
     raftsman.dev/store: away
-    raftsman.dev/next-resources: '[{"requests":{"cpu":"100m","memory":"128Mi"}},{}]'
-    raftsman.dev/runs: ecc36aa3d9347870
+    raftsman.dev/next-resources: '[{"requests":{"cpu":"100m","memory":"128Mi"},"limits":{"cpu":"500m","memory":"512Mi"}},{"requests":{"cpu":"100m","memory":"128Mi"}},{}]'
+    raftsman.dev/runs: 4187494a1f638fb0
   ownerReferences:
     - apiVersion: raftsman.dev/v1alpha1
       kind: RaftSnapshot

@@ -1,25 +1,14 @@
 /** What a cluster that waits for its first data asks of a person, with the commands that answer it. */
-import type { Advice } from '../../../../api/advice.ts';
 import type { RaftCluster } from '../../../../api/cluster.ts';
 import { describeStoreCommand, kubectlCommand, namedAs, pluginCommand } from '../../../health/cluster-state.ts';
 import { restoreLastCommand, startEmptyCommand } from '../../../health/first-start-words.ts';
 import { MISSING_STORE_CURE } from '../../../health/store-troubles.ts';
 import type { Offer, SilentStore } from '../../../rebuild/choose-backup.ts';
-import { type Advised, advise } from '../../../resources/conditions/advice.ts';
-
-type Step = NonNullable<Advice['steps']>[number];
+import { type Advised, advise, offerSteps, type Step } from '../../../resources/conditions/advice.ts';
 
 const EARLIER = 'For earlier data, put a time in place of "last moment"';
 
 const startEmpty = (cluster: RaftCluster): Step => ({ words: 'To start empty:', command: startEmptyCommand(cluster) });
-
-/** Screens with room for one command show the last, so that one never gives up data. */
-function offerSteps(why: string, steps: readonly Step[]): Advised {
-  const sentences = steps.map(({ words, command }, at) =>
-    at === steps.length - 1 ? `${words} ${command}` : `${words} "${command}"`,
-  );
-  return { message: [why, ...sentences].join('. '), advice: { words: `${why}. Your choices`, steps: [...steps] } };
-}
 
 /** With several histories, there is a command for each, and then the one that shows them. */
 export function offerData(cluster: RaftCluster, why: string, offers: readonly Offer[]): Advised {

@@ -4,10 +4,11 @@
  */
 import type { RaftClusterStatus } from '../../../../api/cluster.ts';
 import type { PodTemplateSpec } from '../../../../kube/shapes.ts';
-import { advise } from '../../../resources/conditions/advice.ts';
+import { kubectlCommand, namedAs } from '../../../health/cluster-state.ts';
+import { offerSteps } from '../../../resources/conditions/advice.ts';
 import type { Progress } from '../../../resources/conditions/progress-reasons.ts';
 import { LAST_TEMPLATE, RESTARTED_AT, TEMPLATE } from '../../../resources/labels.ts';
-import { diskOf } from '../../../resources/names.ts';
+import { diskOf, identityOf } from '../../../resources/names.ts';
 import { hashOf } from '../../../runtime/manifests.ts';
 import { type ClusterFacts, objectsInput } from '../cluster-facts.ts';
 import { recordIn } from '../cluster-lineage.ts';
@@ -39,11 +40,27 @@ export function planWayBack(
   const asked = memberTemplate({ ...objectsInput(observed, facts), lineage: undefined, bootstrap: undefined });
   const update = hashOf([asked, wanted.annotations[RESTARTED_AT]]);
   const { refusal: before } = cluster.status?.lastTemplate ?? {};
-  const message = before?.update === update ? before.message : findRefusal(observed, facts, JSON.parse(saved));
+  const message =
+    before?.update === update
+      ? keepRefusal(observed, facts, before.message)
+      : findRefusal(observed, facts, JSON.parse(saved));
   if (message === undefined) return { saved, record: { checksum } };
-  const words = `${message}. So the update has stopped, and new pods get the earlier settings. Correct spec, or remove the cause and try again`;
-  const refused = { reason: 'UpdateRefused', ...advise(words, restartCommand(cluster)) } as const;
-  return { saved, record: { checksum, refusal: { update, message } }, refused };
+  // A restart alone would take the member down again, so screens with room for one command show the edit.
+  const choices = offerSteps(`${message}. So the update has stopped, and new pods get the earlier settings`, [
+    { words: 'Once Kubernetes admits the pod, try again:', command: restartCommand(cluster) },
+    { words: 'Or correct spec:', command: kubectlCommand('edit', cluster.kind, namedAs(cluster)) },
+  ]);
+  return {
+    saved,
+    record: { checksum, refusal: { update, message } },
+    refused: { reason: 'UpdateRefused', ...choices },
+  };
+}
+
+/** If Kubernetes refuses the earlier template too, the two take turns until it admits one. */
+function keepRefusal(observed: ClusterObserved, facts: ClusterFacts, message: string): string | undefined {
+  const lacksLong = observed.refusedPods?.[observed.children.statefulSet?.metadata.uid ?? ''] !== undefined;
+  return lacksLong && listMissing(observed, facts).length > 0 ? undefined : message;
 }
 
 /** Once every member has a pod of the StatefulSet's template, that is the one to go back to. */
@@ -68,21 +85,27 @@ export function hasPendingChange(observed: ClusterObserved, facts: ClusterFacts)
   return annotations[TEMPLATE] !== templateAnnotations(statefulSet)[TEMPLATE];
 }
 
-/** Why a member gets no pod of the new template. No template helps one that lacks its disk. */
-function findRefusal(
-  { children: { statefulSet }, disks, refusedPods = {} }: ClusterObserved,
-  { members }: ClusterFacts,
-  saved: PodTemplateSpec,
-): string | undefined {
-  const isNew = templateAnnotations(statefulSet)[TEMPLATE] !== saved.metadata?.annotations?.[TEMPLATE];
-  if (!statefulSet || !isNew || statefulSet.status?.observedGeneration !== statefulSet.metadata.generation)
-    return undefined;
+/** Why a member gets no pod of the new template. */
+function findRefusal(observed: ClusterObserved, facts: ClusterFacts, saved: PodTemplateSpec): string | undefined {
+  const { children, refusedPods = {} } = observed;
+  if (templateAnnotations(children.statefulSet)[TEMPLATE] === saved.metadata?.annotations?.[TEMPLATE]) return undefined;
+  return listMissing(observed, facts).flatMap((name) => {
+    const refusal = refusedPods[name] ?? refusedPods[children.statefulSet?.metadata.uid ?? ''];
+    return refusal === undefined ? [] : `${name}: ${refusal}`;
+  })[0];
+}
+
+/**
+ * The members that have no pod, although Kubernetes has tried the present template. A member that is being added has
+ * lost nothing, and no template helps one that lacks its disk.
+ */
+function listMissing(
+  { cluster, children: { statefulSet }, disks }: ClusterObserved,
+  { members, list }: ClusterFacts,
+): string[] {
+  if (statefulSet?.status?.observedGeneration !== statefulSet?.metadata.generation) return [];
+  const voters = list?.filter(({ isLearner }) => !isLearner).map((member) => identityOf(cluster, member)?.name);
   const hasDisk = (member: string) =>
     disks.some(({ metadata }) => metadata.name === diskOf(member) && metadata.deletionTimestamp === undefined);
-  return members
-    .filter(({ name, pod }) => !pod && hasDisk(name))
-    .flatMap(({ name }) => {
-      const refusal = refusedPods[name] ?? refusedPods[statefulSet.metadata.uid];
-      return refusal === undefined ? [] : `${name}: ${refusal}`;
-    })[0];
+  return members.flatMap(({ name, pod }) => (!pod && hasDisk(name) && (voters?.includes(name) ?? true) ? name : []));
 }

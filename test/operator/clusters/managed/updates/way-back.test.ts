@@ -6,7 +6,8 @@ import type { ClusterObserved } from '../../../../../src/operator/clusters/manag
 import { planCluster } from '../../../../../src/operator/clusters/managed/cluster-plan.ts';
 import { memberTemplate, withLineageOf } from '../../../../../src/operator/clusters/managed/objects/member-template.ts';
 import { LAST_TEMPLATE } from '../../../../../src/operator/resources/labels.ts';
-import { clusterOf, now, settings } from '../../../resources/objects.ts';
+import { memberHost } from '../../../../../src/operator/resources/names.ts';
+import { clusterOf, now, settings, viewsOf } from '../../../resources/objects.ts';
 import { applied, running, token } from '../scene.ts';
 
 const memory = (amount: string) => ({ podTemplate: { resources: { limits: { memory: amount } } } });
@@ -60,7 +61,8 @@ test('after a refusal the earlier template stays, and no member is replaced, unt
   expect(describe(whole)).toEqual(['1Gi', true]);
   expect(whole.cluster.status?.health).toMatchObject({
     state: 'NeedsYou',
-    command: 'kubectl --namespace=default rollout restart statefulset/c',
+    summary: 'Kubernetes refuses its new pods',
+    command: 'kubectl edit raftcluster c -n default',
   });
   expect(planCluster(whole, now).actions.filter(({ kind }) => kind === 'step')).toEqual([]);
   expect(describe(reconcile(edit(whole, memory('2Gi'))))).toEqual(['2Gi', false]);
@@ -70,18 +72,35 @@ test('after a refusal the earlier template stays, and no member is replaced, unt
   expect(reverted.children.config?.metadata.annotations).not.toHaveProperty([LAST_TEMPLATE]);
 });
 
+test('if the earlier template gets no pod either, the two take turns', () => {
+  const back = reconcile(refused);
+  expect(describe(reconcile(back))).toEqual(['1Gi', true]);
+  const lacksLong = { [back.children.statefulSet!.metadata.uid]: 'no pod' };
+  const forward = reconcile({ ...back, refusedPods: lacksLong });
+  expect(describe(forward)).toEqual(['4Gi', false]);
+  expect(describe(reconcile(refuse(forward)))).toEqual(['1Gi', true]);
+});
+
 test('a StatefulSet that is created again in the middle of the update still goes back', () => {
   const { statefulSet: _, ...children } = reconcile(edited).children;
   const renewed = reconcile({ ...reconcile(edited), children });
   expect(describe(reconcile(refuse(renewed)))).toEqual(['1Gi', true]);
 });
 
+const withLearner = [0, 1, 2].map((ordinal) => ({
+  id: `${ordinal}a`,
+  name: `c-${ordinal}`,
+  peerUrls: [`http://${memberHost('c', 'default', `c-${ordinal}`)}:2380`],
+  clientUrls: [],
+  isLearner: ordinal === 2,
+}));
 const { statefulSet, config } = refused.children as Required<ClusterObserved['children']>;
 const annotations = { ...config.metadata.annotations };
 annotations[LAST_TEMPLATE] = annotations[LAST_TEMPLATE]!.replace('1Gi', '9Gi');
 
 test.each<[string, ClusterObserved]>([
   ['the earlier template was refused, and the edit may be the cure', refuse(edited)],
+  ['the member is only being added', { ...refused, views: viewsOf('c', 0, 2, { members: withLearner }) }],
   ['the member has no disk', { ...refused, disks: refused.disks.slice(0, 2) }],
   [
     'Kubernetes has not tried the new template yet',

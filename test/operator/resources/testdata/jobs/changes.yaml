@@ -1,7 +1,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: s-changes-ea1f2549
+  name: s-changes-5a43a3d9
   namespace: default
   labels:
     app.kubernetes.io/name: raftsman
@@ -17,8 +17,8 @@ metadata:
     velero.io/exclude-from-backup: "true"
   annotations:
     raftsman.dev/store: s
-    raftsman.dev/next-resources: '[{"requests":{"cpu":"100m","memory":"128Mi"}}]'
-    raftsman.dev/runs: 87adcfca657bbd0d
+    raftsman.dev/next-resources: '[{"requests":{"cpu":"100m","memory":"128Mi"},"limits":{"memory":"512Mi"}},{"requests":{"cpu":"100m","memory":"128Mi"}},{}]'
+    raftsman.dev/runs: 880c3902f023a373
     raftsman.dev/refusals: "0"
     raftsman.dev/began: "2026-11-22T02:14:00Z"
     raftsman.dev/clusters: c,d

@@ -14,8 +14,8 @@ metadata:
     velero.io/exclude-from-backup: "true"
   annotations:
     raftsman.dev/store: s
-    raftsman.dev/next-resources: '[{"requests":{"cpu":"100m","memory":"128Mi"}}]'
-    raftsman.dev/runs: 6656dc05674411a9
+    raftsman.dev/next-resources: '[{"requests":{"cpu":"100m","memory":"128Mi"},"limits":{"memory":"512Mi"}},{"requests":{"cpu":"100m","memory":"128Mi"}},{}]'
+    raftsman.dev/runs: 739f2709abde5303
   ownerReferences:
     - apiVersion: raftsman.dev/v1alpha1
       kind: RaftSnapshot

@@ -14,8 +14,8 @@ metadata:
     velero.io/exclude-from-backup: "true"
   annotations:
     raftsman.dev/store: s
-    raftsman.dev/next-resources: '[{"requests":{"cpu":"100m","memory":"128Mi"}}]'
-    raftsman.dev/runs: 9e3a7283d7d1f6c5
+    raftsman.dev/next-resources: '[{"requests":{"cpu":"100m","memory":"128Mi"},"limits":{"memory":"512Mi"}},{"requests":{"cpu":"100m","memory":"128Mi"}},{}]'
+    raftsman.dev/runs: 9762912184b3d0d6
   ownerReferences:
     - apiVersion: raftsman.dev/v1alpha1
       kind: RaftSnapshot

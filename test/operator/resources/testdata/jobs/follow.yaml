@@ -14,8 +14,8 @@ metadata:
     velero.io/exclude-from-backup: "true"
   annotations:
     raftsman.dev/store: s
-    raftsman.dev/next-resources: '[{"requests":{"cpu":"100m","memory":"128Mi"}}]'
-    raftsman.dev/runs: 368761dfea709fbb
+    raftsman.dev/next-resources: '[{"requests":{"cpu":"100m","memory":"128Mi"},"limits":{"memory":"512Mi"}},{"requests":{"cpu":"100m","memory":"128Mi"}},{}]'
+    raftsman.dev/runs: 985ac15e9c46251f
   ownerReferences:
     - apiVersion: raftsman.dev/v1alpha1
       kind: RaftSnapshot

@@ -14,8 +14,8 @@ metadata:
     velero.io/exclude-from-backup: "true"
   annotations:
     raftsman.dev/store: s
-    raftsman.dev/next-resources: '[{"requests":{"cpu":"100m","memory":"128Mi"}}]'
-    raftsman.dev/runs: 757167419d366ee8
+    raftsman.dev/next-resources: '[{"requests":{"cpu":"100m","memory":"128Mi"},"limits":{"memory":"512Mi"}},{"requests":{"cpu":"100m","memory":"128Mi"}},{}]'
+    raftsman.dev/runs: 825a2b9ee9bcaf50
   ownerReferences:
     - apiVersion: raftsman.dev/v1alpha1
       kind: RaftSnapshot
