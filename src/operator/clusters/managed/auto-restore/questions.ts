@@ -1,6 +1,6 @@
 /** What a cluster that waits for its first data asks of a person, with the commands that answer it. */
 import type { RaftCluster } from '../../../../api/cluster.ts';
-import { describeStoreCommand, kubectlCommand, namedAs, pluginCommand } from '../../../health/cluster-state.ts';
+import { kubectlCommand, namedAs, pluginCommand } from '../../../health/cluster-state.ts';
 import { restoreLastCommand, startEmptyCommand } from '../../../health/first-start-words.ts';
 import { MISSING_STORE_CURE } from '../../../health/store-troubles.ts';
 import type { Offer, SilentStore } from '../../../rebuild/choose-backup.ts';
@@ -34,17 +34,11 @@ export function offerRepair(cluster: RaftCluster, why: string, { name, policyNam
   const store = { ...named, name };
   if (silence.isRefused)
     return advise(`${why}. To change the store`, kubectlCommand('edit', 'RaftSnapshotStore', store));
-  switch (silence.reason) {
-    case 'StoreNotFound': {
-      const kind = policyName ? 'RaftSnapshotPolicy' : 'RaftCluster';
-      return advise(
-        `${why}. ${MISSING_STORE_CURE}`,
-        kubectlCommand('edit', kind, { ...named, name: policyName ?? named.name }),
-      );
-    }
-    case 'StoreNotReady':
-      return advise(`${why}. To look at the store`, describeStoreCommand(store));
-    case 'StoreNotListed':
-      return advise(`${why}. To read the logs`, pluginCommand('logs', named));
-  }
+  // The message has the cure of a store that exists.
+  if (silence.reason !== 'StoreNotFound') return { message: why };
+  const kind = policyName ? 'RaftSnapshotPolicy' : 'RaftCluster';
+  return advise(
+    `${why}. ${MISSING_STORE_CURE}`,
+    kubectlCommand('edit', kind, { ...named, name: policyName ?? named.name }),
+  );
 }
