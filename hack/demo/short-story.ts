@@ -55,7 +55,7 @@ async function loseAndRestore(cluster: TestCluster, steps: Steps): Promise<numbe
   });
 
   await steps.run('a new cluster from the backup: raftsman node --restore-archive', async (note) => {
-    await cluster.start(`--restore-archive=${archive}`);
+    await cluster.start(`--restore-archive=${archive}`, '--restore-revision=2000000000');
     for (const { clientUrl } of members) await compareKeys({ url: clientUrl }, keys);
     note('three new members run from the backup, and on each, every key, value and revision is as it was');
   });

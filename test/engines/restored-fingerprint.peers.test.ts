@@ -27,7 +27,13 @@ test.each(['Embedded', versions.etcd] as const)('a changed or missing key shows 
   const { key, checksum, revision, hash } = archive;
   const start = async () => {
     if (kind === 'Embedded')
-      return stack.use(await startMember(kind, `--restore-archive=${join(followed.folder, key)}`)).url;
+      return stack.use(
+        await startMember(
+          kind,
+          `--restore-archive=${join(followed.folder, key)}`,
+          `--restore-revision=${revision! + 1e9}`,
+        ),
+      ).url;
     const pods = await Pods.of({
       version: kind,
       archive: { key, checksum, env: followed.store.list, volumeMounts: [], volumes: [] },

@@ -38,13 +38,14 @@ test('has its keys with all that belongs to them, its leases and its users', asy
     const flags = [`--endpoints=${endpoint.url}`, '--engine=Etcd', '--key=a.snap'];
     expect(await runJob(['save', ...flags], job, { stdout: () => {}, stderr: () => {} })).toBe(0);
 
+    const revision = etcdProfile.restoredRevision(held.revision);
     const state = await openData(join(folder, 'm1'), [
+      `--restore-revision=${revision}`,
       '--name=m1',
       '--initial-cluster=m1=http://m1:2380',
       `--restore-archive=${join(folder, 'a.snap')}`,
     ]);
     await member.keyValues.restore(state.snapshot().slices());
-    const revision = etcdProfile.restoredRevision(held.revision);
     expect(await engine.fingerprint({ url: member.url })).toEqual({ ...held, revision });
     expect([...state.store.leases.values()]).toEqual([
       { id: BigInt(`0x${lease}`).toString(), ttl: 3600, remaining: 0, keys: new Set(['leased']) },

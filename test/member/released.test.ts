@@ -62,6 +62,7 @@ test('an archive: restored with every key unchanged, at higher revisions', async
     '--name=m1',
     '--initial-cluster=m1=http://m1:2380',
     `--restore-archive=${join(testdata, 'released-archive.tar.gz')}`,
+    `--restore-revision=${released.revision + 1e9}`,
   ]);
   expectWritten(state);
   expect(everyKey(state)).toEqual(everyKey(await releasedMember('source')));

@@ -156,7 +156,7 @@ describe('a new cluster from an archive', () => {
     const restoredAt = revision + 1_000_000_000;
 
     const target = await newCluster(3, [], 'restored');
-    await target.start(`--restore-archive=${archive}`);
+    await target.start(`--restore-archive=${archive}`, `--restore-revision=${restoredAt}`);
     const hashes = new Set<string>();
     for (const member of target.members) {
       expect(await engine.fingerprint({ url: member.clientUrl })).toEqual({ revision: restoredAt, ...held });

@@ -205,7 +205,7 @@ export const flags = {
   'restore-revision': {
     value: 'REVISION',
     default: '0',
-    help: 'begin at this revision, which must be above all that clients have seen. It must be the same for all members. 0: a billion above that of the archive',
+    help: 'begin at this revision, which must be above all that clients have seen. It must be the same for all members. 0: a single member takes it from its clock, and several refuse to start and print one',
   },
   'restore-root-password': {
     value: 'PASSWORD',

@@ -35,7 +35,7 @@ import { type FolderSnapshotStore, openSnapshotFolder, retainedSnapshots } from 
 import type { LogIdentity, SnapshotMark, UncheckedSnapshot, WalContents } from '../storage/storage-types.ts';
 import type { ValueFile } from '../storage/value-file.ts';
 import { Wal, type WalInternals } from '../storage/wal.ts';
-import { nameFirstData } from './first-data.ts';
+import { chooseFirstRevision, nameFirstData } from './first-data.ts';
 import { markName, putAside } from './force-new-cluster.ts';
 import { removedMember } from './join.ts';
 
@@ -128,7 +128,7 @@ export async function fillFirst(
       isCopy,
       isVerified,
       until: options.restoreUntil || undefined,
-      revision: options.restoreRevision || undefined,
+      revision: await chooseFirstRevision(options, archive, genesis.members.length),
       rootHash: await hashRootPassword(options.restoreRootPassword, genesis.token),
       leaseLimit: leaseLimitOf({
         endsLeases: options.restoreEndLeases,

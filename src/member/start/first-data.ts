@@ -3,8 +3,9 @@
  * restored.
  */
 import { isTaken } from '../../archives/format/check.ts';
+import { chooseRaisedRevision } from '../../archives/format/raised-revision.ts';
 import type { Log } from '../../base/log.ts';
-import { NodeError } from '../flags/node-error.ts';
+import { NodeError, wrongFlag } from '../flags/node-error.ts';
 import type { NodeOptions } from '../flags/node-options.ts';
 import { readArchiveMeta } from '../state/restored-state.ts';
 
@@ -24,6 +25,23 @@ async function nameArchive(archive: string, until: number): Promise<string | und
   if (meta?.raftsman === undefined || !isTaken(meta.raftsman)) return undefined;
   const cut = until === 0 ? '' : `, until revision ${until}`;
   return `an archive of revision ${meta.raftsman.revision}, index ${meta.index}, term ${meta.term} and ${meta.size} bytes${cut}`;
+}
+
+/**
+ * The revision at which the data of `archive` begin. An earlier restore of the same archive may have served clients,
+ * and only a clock is surely above that. Undefined for the operator's archives, and for one that cannot be read.
+ */
+export async function chooseFirstRevision(options: NodeOptions, archive: string, members: number) {
+  if (options.restoreRevision > 0 || options.restoreArchiveOnce) return options.restoreRevision || undefined;
+  const facts = (await readArchiveMeta(archive).catch(() => undefined))?.raftsman;
+  if (facts === undefined || !isTaken(facts)) return undefined;
+  const known = { revision: facts.revision, time: Date.parse(facts.createdAt) };
+  const revision = chooseRaisedRevision([known], Date.now(), false);
+  if (members === 1) return revision;
+  throw wrongFlag(
+    'restore-revision',
+    `several members must begin at one revision, above all that clients have seen. Start each with the same value, such as --restore-revision=${revision}`,
+  );
 }
 
 /**

@@ -19,7 +19,7 @@ export async function withHighestRevision<T extends JobOutcome>(
   if (prefix === undefined || !isArchiveResult(verified)) return verified;
   const { store, keys, signal } = work;
   const result = await withDropWarning(work, verified, log);
-  const { readKnownRevisions } = await import('../../archives/moments/raised-revision.ts');
+  const { readKnownRevisions } = await import('../../archives/moments/known-revisions.ts');
   try {
     const known = await readKnownRevisions(store, prefix, { keys, signal });
     return { ...result, highestRevision: known.reduce((most, { revision }) => Math.max(most, revision), 0) };

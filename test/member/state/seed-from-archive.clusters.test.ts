@@ -78,7 +78,7 @@ test('a lease of an archive whose client is gone ends by itself, after its whole
 
   const target = await newCluster(3, 'restored');
   const began = performance.now();
-  await target.start(`--restore-archive=${archive}`);
+  await target.start(`--restore-archive=${archive}`, '--restore-revision=5000000000');
   const [member] = target.members as [TestMember];
   await until('the key is gone', async () => (await member.client.range({ key: bytes('held') })).count === 0);
   expect(performance.now() - began).toBeGreaterThan(TTL * 1000);
@@ -145,7 +145,7 @@ test('a member that was told another first revision is of another cluster', asyn
   const restoring = `--restore-archive=${join(store, 'ns/a.snap')}`;
   for (const member of [told, alsoTold]) member.start(restoring, '--restore-revision=5000000000');
   await told.ready();
-  forgotten.start(restoring);
+  forgotten.start(restoring, '--restore-revision=6000000000');
   expect((await told.client.put({ key: bytes('a') })).header!.revision).toBe(5_000_000_001);
   const readId = async ({ client }: TestMember) => (await client.status()).header!.clusterId;
   expect(await until(() => readId(forgotten))).not.toBe(await readId(told));

@@ -14,6 +14,7 @@ import { patientClient } from '../../etcd/client.ts';
 import { saveAs } from '../../etcd/saved.ts';
 import { type Single, startSingle } from '../../etcd/single.ts';
 import { newFolder } from '../../setup/folder.ts';
+import { until } from '../../setup/until.ts';
 import { everyKey, openData } from '../data.ts';
 
 const bytes = (text: string): Uint8Array => Buffer.from(text);
@@ -61,6 +62,7 @@ test('keys and leases are unchanged, above all revisions of the old cluster, and
       `--name=${name}`,
       '--initial-cluster=m1=http://m1:2380,m2=http://m2:2380',
       `--restore-archive=${archive}`,
+      `--restore-revision=${revision + 1e9}`,
     ]);
     const { store, directory } = restored;
     expect(everyKey(restored)).toEqual(held);
@@ -125,7 +127,11 @@ test('a member begins with an earlier revision of the archive, also of an etcd, 
   for (const [at, path] of [archive, saved].entries()) {
     const begin = (name: string, until: number) => {
       const flags = ['--name=m1', '--initial-cluster=m1=http://m1:2380', `--restore-archive=${path}`];
-      return openData(join(folder, `${at}-${name}`), [...flags, `--restore-until=${until}`]);
+      return openData(join(folder, `${at}-${name}`), [
+        ...flags,
+        `--restore-until=${until}`,
+        `--restore-revision=${until + 1e9}`,
+      ]);
     };
     const restored = await begin('m1', revision);
     expect(everyKey(restored)).toEqual(held);
@@ -151,8 +157,29 @@ test('an archive of a restored cluster is restored above that cluster’s revisi
   await second.keyValues.restore(first.snapshot().slices());
   await archiveOf(second, join(folder, '2.snap'));
   const again = await openData(join(folder, 'second'), [...flags, `--restore-archive=${join(folder, '2.snap')}`]);
-  expect(again.revision).toBe(2 + 2e9);
+  expect(again.revision).toBeGreaterThanOrEqual(first.revision + 1e9);
   expect(everyKey(again)).toEqual(everyKey(source.keyValues));
+});
+
+test('a second restore of one archive begins above the writes after the first, and several members are told a revision', async () => {
+  const { source, client } = await newSource();
+  await client.put({ key: bytes('a') });
+  const folder = newFolder();
+  await archiveOf(source, join(folder, 'a.snap'));
+  const restore = (name: string, members: string) =>
+    openData(join(folder, name), [
+      '--name=m1',
+      `--initial-cluster=${members}`,
+      `--restore-archive=${join(folder, 'a.snap')}`,
+    ]);
+  const first = await restore('first', 'm1=http://m1:2380');
+  const servedUntil = Date.now() + 10;
+  await until(() => Date.now() > servedUntil);
+  expect((await restore('second', 'm1=http://m1:2380')).revision).toBeGreaterThan(first.revision + 1000);
+  await expect(restore('third', 'm1=http://m1:2380,m2=http://m2:2380')).rejects.toMatchObject({
+    code: 'NODE_FLAG_INVALID',
+    message: expect.stringMatching(/--restore-revision=\d{13,14}$/),
+  });
 });
 
 test('a disk that fails ends it: no write is running then, and none follows', async () => {
@@ -194,7 +221,8 @@ describe('what etcdctl snapshot save wrote', () => {
     await saveAs(who, source.url, path);
     await change(path);
     const flags = ['--name=m1', '--initial-cluster=m1=http://m1:2380', `--restore-archive=${path}`];
-    return { source, restored: await openData(join(folder, 'm1'), flags) };
+    const first = `--restore-revision=${source.keyValues.revision + 1e9}`;
+    return { source, restored: await openData(join(folder, 'm1'), [...flags, first]) };
   }
 
   test.each<readonly [string, Parameters<typeof restored>]>([

@@ -133,7 +133,12 @@ test.each(Object.entries(places))('of %s can also start a member of the embedded
   const { checksum } = outcome as ArchiveResult;
   const flags = ['--engine=Embedded', `--output=${output}`, `--checksum=${checksum}`];
   expect(await job('fetch', `--key=${key}`, ...flags)).toMatchObject({ status: 0 });
-  const own = ['--name=m1', '--initial-cluster=m1=http://m1:2380', `--restore-archive=${output}`];
+  const own = [
+    '--name=m1',
+    '--initial-cluster=m1=http://m1:2380',
+    `--restore-archive=${output}`,
+    '--restore-archive-once',
+  ];
   const state = await openData(join(folder, name), own);
   expect(await state.hashKeys()).toEqual({ ...held, revision: etcdProfile.restoredRevision(held.revision) });
 });

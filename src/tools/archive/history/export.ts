@@ -2,8 +2,8 @@
 import type { FileHandle } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { writeAside } from '../../../archives/format/file.ts';
+import { chooseRaisedRevision } from '../../../archives/format/raised-revision.ts';
 import { isLandmarkKey } from '../../../archives/kubernetes/object-keys.ts';
-import { chooseRaisedRevision } from '../../../archives/moments/raised-revision.ts';
 import { exportState } from '../../../archives/state/export-state.ts';
 import { listKeysAt } from '../../../archives/state/records-at.ts';
 import { escapeControls } from '../change-lines.ts';

@@ -8,10 +8,10 @@ import type { Keys } from '../../../archives/format/types.ts';
 import { decryptHistory } from '../../../archives/kubernetes/decrypted-history.ts';
 import type { Decryption } from '../../../archives/kubernetes/decryption.ts';
 import { describeSpan, expectPast, findRevision } from '../../../archives/moments/find-moment.ts';
+import { readKnownRevisions } from '../../../archives/moments/known-revisions.ts';
 import { isBadArchive } from '../../../archives/moments/newest-first.ts';
 import { locateMoment } from '../../../archives/moments/open-moment.ts';
 import { extendPlan, planSpan, type Span } from '../../../archives/moments/plan-span.ts';
-import { readKnownRevisions } from '../../../archives/moments/raised-revision.ts';
 import { tryPlans } from '../../../archives/moments/try-plans.ts';
 import {
   type HistoryOptions,

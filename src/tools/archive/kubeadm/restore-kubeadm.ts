@@ -4,7 +4,7 @@
  */
 import { hostname, tmpdir } from 'node:os';
 import { openNameless, withPlace } from '../../../archives/format/file.ts';
-import { chooseRaisedRevision } from '../../../archives/moments/raised-revision.ts';
+import { chooseRaisedRevision } from '../../../archives/format/raised-revision.ts';
 import { escapeControls } from '../change-lines.ts';
 import { openExported, writeMoment } from '../history/export.ts';
 import { describePast } from '../history/looking.ts';

@@ -164,7 +164,12 @@ export async function expectRestored({ version }: RealMember, followed: Followed
     return granted;
   };
   const file = await fetchMoment(followed, found, 'Embedded');
-  await using embedded = await startMember('Embedded', `--restore-archive=${file}`, `--restore-until=${until}`);
+  await using embedded = await startMember(
+    'Embedded',
+    `--restore-archive=${file}`,
+    `--restore-until=${until}`,
+    `--restore-revision=${restoredRevision(until)}`,
+  );
   const summed = await embedded.client.hashKeys({ revision: 0, withSum: true, withoutHash: true });
   expect(summed).toMatchObject({ sum: found.sum, hash: '' });
   const granted = await expectData(embedded.client, 'Embedded');

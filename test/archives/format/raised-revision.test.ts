@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { chooseRaisedRevision } from '../../../src/archives/moments/raised-revision.ts';
+import { chooseRaisedRevision } from '../../../src/archives/format/raised-revision.ts';
 import { indexAt } from '../../../src/base/lineage.ts';
 
 const now = Date.parse('2027-01-03T00:00:00Z');

@@ -5,10 +5,7 @@
  */
 import { indexAt, revisionStep } from '../../base/lineage.ts';
 import type { RevisionTime } from '../../base/revision-times.ts';
-import { eachChangeObject } from '../changes/list-changes.ts';
-import { ArchiveError } from '../format/types.ts';
-import type { Store } from '../stores/store.ts';
-import { type PastOptions, readPast } from './cluster-past.ts';
+import { ArchiveError } from './types.ts';
 
 /**
  * Revisions are typed with up to 15 digits. The clock reaches this in the year 2286, and 2^53 is nine times as much.
@@ -21,21 +18,6 @@ const MAX_LEAD = 1000 * revisionStep;
 const MAX_SHORT_REVISION = 1e14;
 /** A clock that begins then stays within 14 digits for 30 years. */
 const SHORT_SINCE_MS = Date.UTC(2026, 0);
-
-/** The first and the last point of each history. `prefix`: `namespace/cluster/`. */
-export async function readKnownRevisions(store: Store, prefix: string, options: PastOptions): Promise<RevisionTime[]> {
-  const { histories } = await readPast(store, prefix, { ...options, skipsEncrypted: true });
-  const points = histories.flatMap(({ first, last }) => [first, last]);
-  for (const { folder, last } of histories) {
-    if (folder === undefined) continue;
-    let end = last;
-    const objects = eachChangeObject(store, folder.folder, { reaching: last.revision, signal: options.signal });
-    for await (const object of objects)
-      if (object.last > end.revision) end = { revision: object.last, time: object.safeUntil };
-    points.push(end);
-  }
-  return points;
-}
 
 /**
  * The result grows with `nowMs` faster than any etcd writes, so a later restore is higher even if nothing was archived
