@@ -483,6 +483,8 @@ export const reasons: Vocabulary['reasons'] = {
       'The restore needs your consent: it puts keys or objects back, the cluster is newer than the restore, another restore has run meanwhile, this one may have run before, or the target is Vault, Nomad or Consul. Run the command in the message, or delete the restore.',
     QuorumLost:
       'The cluster has no majority. [Recover it](../recover/lost-majority.md) first, or restore into a new cluster.',
+    MemoryTooSmall:
+      "The restored keys do not fit the members' memory. Set [the limit](../start/production.md#sizing) that the message names.",
     VolumesTooSmall: '[Make the disks larger](../run/disks.md#making-disks-larger). The message says how large.',
     QuotaTooSmall:
       'Raise `spec.engine.quotaBytes` of the cluster. etcd counts the size of its file, and that of this moment may not fit. Or delete the RaftRestore, and restore an earlier moment. Compactions wait meanwhile.',

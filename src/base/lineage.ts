@@ -230,6 +230,10 @@ export interface VolumeReport {
   readonly endedKeys?: number;
   /** How many keys and older versions the present data have. Only a member that runs tells it. */
   readonly versions?: number;
+  /** How much of its heap the data may take. Only a member that runs tells it. */
+  readonly maxHeapBytes?: number;
+  /** How much of that a key takes whose name is as long as the present ones. */
+  readonly heapBytesPerKey?: number;
   /** While the member hashes its keys: how far it is, from 0 to 1. */
   readonly hashedShare?: number;
 }
@@ -278,7 +282,8 @@ export function volumeReportIn(message: string | undefined): VolumeReport | unde
 
 /** Reads a report as JSON. Fields that this version does not know do not matter. */
 export function volumeReportFrom(text: string): VolumeReport | undefined {
-  const { freeBytes, presentBytes, aside: listed, begunWith: begun, endedKeys, versions, hashedShare } = objectIn(text);
+  const { freeBytes, presentBytes, aside: listed, begunWith: begun, endedKeys, ...live } = objectIn(text);
+  const { versions, maxHeapBytes, heapBytesPerKey, hashedShare } = live;
   if (!isCount(freeBytes, 0) || !isCount(presentBytes, 0) || !Array.isArray(listed)) return undefined;
   const aside = listed
     .map(fieldsOf)
@@ -290,6 +295,7 @@ export function volumeReportFrom(text: string): VolumeReport | undefined {
     aside,
     ...(isCount(endedKeys, 1) && { endedKeys }),
     ...(isCount(versions, 0) && { versions }),
+    ...(isCount(maxHeapBytes, 1) && isCount(heapBytesPerKey, 1) && { maxHeapBytes, heapBytesPerKey }),
     ...(typeof hashedShare === 'number' && { hashedShare }),
   };
   if (begun === undefined) return report;

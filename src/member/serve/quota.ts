@@ -41,6 +41,10 @@ export class Quota {
     return this.#options.keyValues.store.heapBytes / this.#options.heapBytes;
   }
 
+  get maxHeapBytes(): number {
+    return this.#options.heapBytes;
+  }
+
   /** The log waits for room. That counts as this member's alarm, even if the member cannot tell the others. */
   get isStuck(): boolean {
     return this.#options.isStuck();

@@ -71,7 +71,7 @@ function chooseCommand(run: Run, reason: string): string {
   // No command here accepts a loss: the user has to read the question first.
   if (reason === 'NeedsAcknowledgement' && run.kind === 'RaftRecovery') return pluginCommand('recover', cluster);
   if (reason === 'NeedsAcknowledgement' && run.kind === 'RaftRestore' && isPutBack(run)) return formatResume(run);
-  if (['VolumesTooSmall', 'QuotaTooSmall', 'ClusterPaused', 'ClusterHibernated'].includes(reason))
+  if (['VolumesTooSmall', 'QuotaTooSmall', 'MemoryTooSmall', 'ClusterPaused', 'ClusterHibernated'].includes(reason))
     return kubectlCommand('edit', 'RaftCluster', cluster);
   if (reason === 'PodsRefused') return kubectlCommand('describe', 'StatefulSet', cluster);
   return weighRun(reason).state === 'works'

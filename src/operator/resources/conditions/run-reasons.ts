@@ -76,6 +76,7 @@ const runWeights = {
   ClusterPaused: forPerson,
   ClusterRefused: forPerson,
   JobRefused: forPerson,
+  MemoryTooSmall: forPerson,
   NeedsAcknowledgement: forPerson,
   NeedsYou: forPerson,
   ClaimDeleted: forPerson,

@@ -13,6 +13,7 @@ import { findBlock } from '../../resources/conditions/progress-reasons.ts';
 import { CONFIRMED } from '../../resources/labels.ts';
 import { describeDeletedClaims, listFatalClaims } from '../../resources/members/used-claims.ts';
 import { diskOf, memberNames } from '../../resources/names.ts';
+import { describeLimit, sizeMember } from '../../resources/pods/sizing.ts';
 import { lastLineageOf } from '../../resources/replacement/kept-aside.ts';
 import { lockedAgainst } from '../../resources/replacement/lock.ts';
 import { storeFor } from '../../resources/stores/store-readiness.ts';
@@ -100,7 +101,11 @@ function findOldImage({ target: { metadata, spec, status }, settings }: WithClus
 export function goalObstacle(observed: WithCluster, goal: Goal): Obstacle | undefined {
   const incompatibility = versionObstacle(observed, goal);
   if (incompatibility) return incompatibility;
-  const found = storeObstacle(observed, goal) ?? quotaObstacle(observed, goal) ?? findDiskObstacle(observed, goal);
+  const found =
+    storeObstacle(observed, goal) ??
+    quotaObstacle(observed, goal) ??
+    memoryObstacle(observed) ??
+    findDiskObstacle(observed, goal);
   if (found === undefined || !isReading(observed.restore)) return found;
   // First, since a message may end with a command.
   return {
@@ -128,6 +133,25 @@ function storeObstacle({ restore, store }: WithCluster, { origin: { archive } }:
   return (
     found?.reason && { reason: found.reason, message: `the members could not fetch the archive: ${found.message}` }
   );
+}
+
+/** Embedded members refuse writes once keys and their versions fill their share of the heap. */
+function memoryObstacle({ restore, target, volumes }: WithCluster): Obstacle | undefined {
+  const { keys = 0, stateBytes: dataBytes = 0 } = restore.status?.archive ?? {};
+  const { maxHeapBytes, heapBytesPerKey = 0 } =
+    [...(volumes?.reports.values() ?? [])].find(
+      (report) => keys * (report.heapBytesPerKey ?? 0) >= (report.maxHeapBytes ?? Number.POSITIVE_INFINITY),
+    ) ?? {};
+  if (maxHeapBytes === undefined) return undefined;
+  const { suggested } = sizeMember(target.spec, {
+    dataBytes,
+    versions: keys,
+    heapBytes: keys * heapBytesPerKey,
+  }).memory;
+  return {
+    reason: 'MemoryTooSmall',
+    message: `the restored data have ${keys} keys, and the memory of the members holds ${Math.floor(maxHeapBytes / heapBytesPerKey)}: every write would be refused. Set spec.podTemplate.resources.limits.memory of RaftCluster "${target.metadata.name}" to ${describeLimit(target.spec, suggested)}, and the restore goes on`,
+  };
 }
 
 /**

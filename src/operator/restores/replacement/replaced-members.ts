@@ -28,7 +28,9 @@ import type { Dependencies } from '../../resources/dependencies.ts';
 import { lineageOn } from '../../resources/labels.ts';
 import { isOnSilentNode } from '../../resources/pods/dead-node.ts';
 import { findOwn, obstacleOf, podReady, volumeReportOf } from '../../resources/pods/pods.ts';
+import { MORE_HEAP } from '../../resources/pods/sizing.ts';
 import { admitClients } from '../../resources/replacement/admit-clients.ts';
+import { DISARM_BELOW_PERCENT, heapPercentOf } from '../../resources/space/space.ts';
 import { messageOf } from '../../runtime/event-words.ts';
 import { type PollAnswer, Polls } from '../../runtime/polls.ts';
 
@@ -80,6 +82,8 @@ export interface ReplacedMember {
     readonly hasLeader: boolean;
     /** The cluster refuses writes for lack of space. */
     readonly isFull?: boolean;
+    /** Its keys and their versions fill its heap, so a higher quota would not help. */
+    readonly lacksHeap?: boolean;
   };
   /** The hash of its data at the revision that matters now, or why there is none. */
   readonly data?: CallFailure & {
@@ -332,6 +336,7 @@ async function look(engine: Engine, endpoint: Endpoint, signal: AbortSignal): Pr
     listed: members.length,
     hasLeader: knowsLeader(status),
     isFull: alarms.some(({ type }) => type === 'NoSpace'),
+    ...(heapPercentOf(status) > DISARM_BELOW_PERCENT && { lacksHeap: true }),
   };
 }
 
@@ -379,8 +384,9 @@ export const isFull = ({ members }: ReplacedMembers): boolean =>
 
 /** The advice if members answer, but take no writes. Undefined if their answers show no cause. */
 export function findCure(replaced: ReplacedMembers | undefined, cluster: string): string | undefined {
+  const limit = replaced?.members.some(({ status }) => status?.lacksHeap) ? MORE_HEAP : 'spec.engine.quotaBytes';
   if (replaced && isFull(replaced))
-    return `Raise spec.engine.quotaBytes, or delete keys. Then create a RaftCompaction with spec: {clusterName: ${cluster}}, which ends the alarm`;
+    return `Raise ${limit}, or delete keys. Then create a RaftCompaction with spec: {clusterName: ${cluster}}, which ends the alarm`;
   return replaced?.shutCall?.code === 'ENGINE_BUSY' ? 'The operator keeps trying' : undefined;
 }
 

@@ -297,6 +297,15 @@ describe('before the data of a cluster are replaced', () => {
       /Set spec.engine.quotaBytes/,
     ],
     [
+      'the keys must fit the memory of the members',
+      {
+        restore: restoreInto(moment, { ...verified, archive: { revision: 41, keys: 200_000 } }),
+        volumes: reporting({ maxHeapBytes: 44e6, heapBytesPerKey: 300 }),
+      },
+      'MemoryTooSmall',
+      /Set spec.podTemplate.resources.limits.memory of RaftCluster "c" to 512Mi/,
+    ],
+    [
       'the members must be able to fetch the archive',
       {
         restore: restoreInto(

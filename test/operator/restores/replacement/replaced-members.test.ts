@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { formatDisarmed, notShutWords } from '../../../../src/base/lineage.ts';
-import { replacedMembers } from '../../../../src/operator/restores/replacement/replaced-members.ts';
+import { findCure, replacedMembers } from '../../../../src/operator/restores/replacement/replaced-members.ts';
 import { manualClock, settle } from '../../../base/manual-clock.ts';
 
 test('the data of a large member are read whole, even if that takes five minutes, and only once', async () => {
@@ -66,4 +66,12 @@ test.each([
   const pods = [{ metadata: { name: 'c-0', uid: 'u' }, spec: {}, status: { containerStatuses: [crashed] } }] as never;
   expect(polls.poll('ns/r', { step: 'Returning' }, cluster, pods).members[0]!.alarmVerdict).toEqual(verdict);
   polls.close();
+});
+
+test.each([
+  [false, 'Raise spec.engine.quotaBytes'],
+  [true, 'Raise spec.podTemplate.resources.limits.memory'],
+])('the cure of full members whose heap is full (%s) begins with: %s', (lacksHeap, words) => {
+  const members = [{ name: 'c-0', status: { isFull: true, hasLeader: true, lacksHeap } }];
+  expect(findCure({ members } as never, 'c')).toContain(words);
 });
