@@ -49,7 +49,7 @@ export function listNextResources(own: Resources, given: Resources | undefined, 
   const under = (resources: Resources, over = given) =>
     mergePodTemplates({ resources }, { resources: over }).resources ?? {};
   const tries = [
-    Object.keys(members).length > 0 ? initResources({ resources: members })! : [],
+    Object.keys(members).length > 0 ? initResources({ resources: members }) : [],
     under(own, memberResources),
     memberResources,
     {},
@@ -65,10 +65,8 @@ const MIN_MEMORY = '256Mi';
 
 /**
  * A container that runs before a member gets as much as the member. That costs nothing, since both never run at once.
- * Undefined if the spec gives members no resources: the templates of running clusters stay as they are.
  */
-export function initResources({ resources }: PodTemplate): Resources | undefined {
-  if (resources === undefined) return undefined;
+export function initResources({ resources = memberResources }: PodTemplate): Resources {
   const { limits } = resources;
   if (limits?.['memory'] === undefined) return resources;
   return { ...resources, limits: { ...limits, memory: larger(limits['memory'], MIN_MEMORY) } };

@@ -229,7 +229,7 @@ spec:
         raftsman.dev/runs: 6928297ae6b13bf6
         raftsman.dev/asked: 2713fb6c1a6ef836
         raftsman.dev/image: raftsman:test
-        raftsman.dev/restore-template: cdbbe5bfd2c89632
+        raftsman.dev/restore-template: 58bdc755ecd5d18d
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false

@@ -45,7 +45,7 @@ spec:
         raftsman.dev/runs: a65895bb7311c84e
         raftsman.dev/asked: "1871e53053085710"
         raftsman.dev/image: quay.io/coreos/etcd:v3.5.35
-        raftsman.dev/restore-template: cee646cb057a0912
+        raftsman.dev/restore-template: a67610181c7e7c3f
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false

@@ -143,7 +143,7 @@ export function memberTemplate(input: TemplateInput): {
   // for nothing.
   const resources = initResources(pods);
   const init = (restore?.initContainers ?? initContainers).map((container) =>
-    withNamespaceGuard(resources === undefined ? container : { ...container, resources }, namespace),
+    withNamespaceGuard({ ...container, resources }, namespace),
   );
   const volumes = [
     ...(secured ? [certificatesVolume(cluster, ['server', 'peer'], input.trust)] : []),
