@@ -480,7 +480,7 @@ export const reasons: Vocabulary['reasons'] = {
     RestoreNotFound: 'The RaftRestore in `spec.source.undoOf` does not exist. Correct the name in another RaftRestore.',
     WaitingForRestore: 'The restore to undo has not ended yet. Wait.',
     NeedsAcknowledgement:
-      'The restore needs your consent: it puts keys or objects back, the cluster is newer than the restore, another restore has run meanwhile, this one may have run before, or the target is Vault, Nomad or Consul. Run the command in the message, or delete the restore.',
+      'The restore needs your consent: it puts keys or objects back, the cluster is newer than the restore, another restore has run meanwhile, this one may have run before, it has waited ten minutes for a repair, its data follow a drop in the number of keys, or the target is Vault, Nomad or Consul. Run the command in the message, or delete the restore.',
     QuorumLost:
       'The cluster has no majority. [Recover it](../recover/lost-majority.md) first, or restore into a new cluster.',
     MemoryTooSmall:
