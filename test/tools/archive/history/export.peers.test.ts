@@ -30,7 +30,7 @@ async function expectServed(source: readonly string[], revision: number, keys: r
     () => revision + 1e9,
     keys,
   );
-  await expectRestored(source, [], (out) => Number(/(\d{15})\n$/.exec(out)![1]), keys);
+  await expectRestored(source, [], (out) => Number(/revision (\d{13,14})\n$/.exec(out)![1]), keys);
 }
 
 async function expectRestored(
