@@ -179,7 +179,7 @@ spec:
                         !self.embedded.?users.?enabled.orValue(false) : has(self.embedded.users) ||
                         !self.etcd.?users.?enabled.orValue(false))"
                       optionalOldSelf: true
-                      message: "users are set only for the engine that this cluster does not run, so clients would need no login: use
+                      message: "spec.engine has users only for the engine that it does not run, so clients would need no login: use
                         spec.engine.etcd.users with type Etcd, and spec.engine.embedded.users with type Embedded"
                   properties:
                     type:
