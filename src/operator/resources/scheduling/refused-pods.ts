@@ -68,7 +68,7 @@ export class PodRefusals {
     );
     const unexplained = owners
       .filter(knowsOfLack)
-      .map((owner) => this.#question(owner, UNEXPLAINED_MS, () => ({ [owner.metadata.uid]: NO_REASON })));
+      .map((owner) => this.#askAfter(owner, UNEXPLAINED_MS, () => ({ [owner.metadata.uid]: NO_REASON })));
     this.#mounts.ask(key, [
       ...unexplained,
       ...pods
@@ -103,16 +103,26 @@ export class PodRefusals {
   }
 
   #question(
-    { metadata: { uid, namespace }, status }: Owner,
+    owner: Owner,
     patienceMs: number,
     read: (events: readonly Live<Event>[], signal: AbortSignal) => RefusedPods | Promise<RefusedPods>,
   ): Question<RefusedPods> {
-    const { client, clock } = this.#deps;
+    const { uid, namespace } = owner.metadata;
+    return this.#askAfter(owner, patienceMs, async (signal) => {
+      const selection = { namespace, fieldSelector: `regarding.uid=${uid}`, signal };
+      return read((await this.#deps.client.listAll(events, selection)).items, signal);
+    });
+  }
+
+  #askAfter(
+    { metadata: { uid }, status }: Owner,
+    patienceMs: number,
+    answer: (signal: AbortSignal) => RefusedPods | Promise<RefusedPods>,
+  ): Question<RefusedPods> {
     const ask = async (signal: AbortSignal) => {
-      await pause(clock, patienceMs, signal);
+      await pause(this.#deps.clock, patienceMs, signal);
       signal.throwIfAborted();
-      const { items } = await client.listAll(events, { namespace, fieldSelector: `regarding.uid=${uid}`, signal });
-      return read(items, signal);
+      return answer(signal);
     };
     // An answer holds only for the template that a StatefulSet has tried.
     return { id: uid, of: `${uid} ${(status as StatefulSet['status'])?.observedGeneration}`, ask };
