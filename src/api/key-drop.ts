@@ -13,6 +13,13 @@ export const MAX_HOLDS = 3;
  */
 export const BACK_PERCENT = 90;
 
+/** Whether this number of keys makes up for `percent` of those that were lost. */
+export const makesUpFor = (
+  { keysBefore, keysAfter }: { readonly keysBefore: number; readonly keysAfter: number },
+  keys: number,
+  percent = BACK_PERCENT,
+): boolean => (keys - keysAfter) * 100 >= (keysBefore - keysAfter) * percent;
+
 export const holdBelowPercent = Type.Optional(
   integer(
     `If a snapshot has less than this share of the keys of the one before, and at least ${MIN_DROPPED_KEYS} fewer, retention holds the earlier one and its copies for ${HOLD_DAYS} days. At most ${MAX_HOLDS} snapshots are held. Keys with a lease do not count. 0 turns this off, and ends all holds. Default: ${DEFAULT_HOLD_PERCENT}.`,

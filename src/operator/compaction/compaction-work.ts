@@ -11,7 +11,7 @@ import { timestamp } from '../../api/timestamp.ts';
 import { type Alarm, type Member, type MemberStatus, NEAR_ENTRIES, quorumOf } from '../../engines/engine.ts';
 import { chooseSuccessor } from '../resources/members/successor.ts';
 import { MORE_HEAP } from '../resources/pods/sizing.ts';
-import { DISARM_BELOW_PERCENT, describeFullVolumes, heapPercentOf } from '../resources/space/space.ts';
+import { DISARM_BELOW_PERCENT, describeFullVolumes, heapPercentOf, isHeapFull } from '../resources/space/space.ts';
 import { counted, formatSize } from '../resources/words/units.ts';
 import { currentBefore, type Samples } from './revision-history.ts';
 
@@ -137,7 +137,7 @@ export function weighsFreeSpace({ spec, status }: Pick<RaftCompaction, 'spec' | 
 function nearQuota({ present }: LiveView, { bytes, bounds, raise }: Quota): string | undefined {
   for (const { name, status } of present) {
     if (status.room?.isDiskFull) return describeFullVolumes([name]);
-    if (heapPercentOf(status) > DISARM_BELOW_PERCENT)
+    if (isHeapFull(status))
       return `${name} uses more than ${DISARM_BELOW_PERCENT} % of its limit on versions: delete keys, keep fewer old revisions, or raise ${MORE_HEAP}`;
     const quota = status.quotaBytes ?? bytes;
     if (quota < 0 || status[bounds] <= (quota / 100) * DISARM_BELOW_PERCENT) continue;

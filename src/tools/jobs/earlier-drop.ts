@@ -1,5 +1,5 @@
 /** Tells a restore that its data lack many keys of an earlier archive. No policy may be left to report that drop. */
-import { BACK_PERCENT } from '../../api/key-drop.ts';
+import { makesUpFor } from '../../api/key-drop.ts';
 import type { ArchiveResult } from '../../archives/contract/job-result.ts';
 import { isArchiveKey } from '../../archives/stores/archive-key.ts';
 import { survey, withFacts } from '../../archives/stores/survey-archives.ts';
@@ -26,7 +26,7 @@ async function describeDrop({ store, signal }: ArchiveWork, result: ArchiveResul
   for await (const { held, facts } of withFacts(store, newest, { signal })) {
     const drop = facts?.heldFor;
     if (!drop || drop.byRestore || facts.clusterId !== clusterId || revision <= (drop.revision ?? revision)) continue;
-    if (100 * (keys - drop.keysAfter) < BACK_PERCENT * (drop.keysBefore - drop.keysAfter))
+    if (!makesUpFor(drop, keys))
       return `these data are from after a drop in the number of keys. Archive "${held.key}" has the ${drop.keysBefore} keys from before`;
   }
   return undefined;

@@ -2,7 +2,7 @@
  * Finds when the number of keys fell: roughly by the operator's counts, and exactly by the notes of the Job for
  * changes.
  */
-import { BACK_PERCENT, type KeyDrop } from '../../../api/key-drop.ts';
+import { type KeyDrop, makesUpFor } from '../../../api/key-drop.ts';
 import { timestamp } from '../../../api/timestamp.ts';
 import type { DeletionRun } from '../../../archives/contract/follow-report.ts';
 import { MINUTE_MS } from '../../../base/time-units.ts';
@@ -55,7 +55,7 @@ export interface DropFacts extends Pick<KeyDrop, 'keysBefore' | 'keysAfter'> {
 /** Undefined unless the deletions from then on explain the drop: their put-back has to end it. */
 export function findBeginning(drop: DropFacts, fall: Fall | undefined, runs: readonly DeletionRun[]): KeyDrop['began'] {
   const { keysBefore, keysAfter, after, until, leasedBefore, leasedAfter } = drop;
-  const explains = (keys: number) => (keys - keysAfter) * 100 >= (keysBefore - keysAfter) * BACK_PERCENT;
+  const explains = (keys: number) => makesUpFor({ keysBefore, keysAfter }, keys);
   const roughKeys = (fall?.highest.keys ?? 0) - Math.max(leasedBefore, leasedAfter);
   const rough = fall?.before && explains(roughKeys) ? { ...fall, before: fall.before } : undefined;
   const first = Math.max(after, rough?.before.revision ?? 0) + 1;

@@ -1,6 +1,12 @@
 /** Finds the drops whose keys are back. A count cannot tell whether these are the same keys, so their holds stay. */
 
-import { BACK_PERCENT, type KeyDrop, MIN_DROPPED_KEYS, type ReturnedKeyDrop } from '../../../api/key-drop.ts';
+import {
+  BACK_PERCENT,
+  type KeyDrop,
+  MIN_DROPPED_KEYS,
+  makesUpFor,
+  type ReturnedKeyDrop,
+} from '../../../api/key-drop.ts';
 import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import { listReportedDrops } from '../../resources/key-drops/holds.ts';
@@ -20,7 +26,7 @@ const countLasting = ({ status }: RaftSnapshot) => (status?.keys ?? 0) - (status
 const countBefore = ({ began, keysBefore }: KeyDrop) => began?.keys ?? keysBefore;
 
 const hasRegained = (drop: KeyDrop, keys: number, percent: number) =>
-  (keys - drop.keysAfter) * 100 >= (Math.min(drop.keysBefore, countBefore(drop)) - drop.keysAfter) * percent;
+  makesUpFor({ keysBefore: Math.min(drop.keysBefore, countBefore(drop)), keysAfter: drop.keysAfter }, keys, percent);
 
 /** A list may end with several put-backs. The first must not end the notice, however many keys it has. */
 const isWhole = (drop: KeyDrop, keys: number) =>

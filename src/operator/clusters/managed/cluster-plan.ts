@@ -190,7 +190,7 @@ interface Unordered {
   readonly isReplaced: boolean;
   /** The operator has just chosen the first data. Once members exist, no later plan could record that. */
   readonly isChosenNow: boolean;
-  /** The record of the template from before an update changes. The new template takes the place of its source. */
+  /** `status.lastTemplate` changes. Once the StatefulSet has the new template, no later plan could record the old. */
   readonly isSavedNow: boolean;
   /** The API server refused one of the cluster's objects at the last try. */
   readonly isRefused: boolean;

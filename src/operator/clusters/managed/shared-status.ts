@@ -11,7 +11,7 @@ import type { EventInput } from '../../../kube/contract.ts';
 import { describeDeadNode } from '../../health/outage-cures.ts';
 import { isResting } from '../../resources/conditions/progress-reasons.ts';
 import { MORE_HEAP } from '../../resources/pods/sizing.ts';
-import { DISARM_BELOW_PERCENT, describeFullVolumes, heapPercentOf } from '../../resources/space/space.ts';
+import { describeFullVolumes, heapPercentOf, isHeapFull } from '../../resources/space/space.ts';
 import { listedMember } from '../../resources/words/units.ts';
 import { note, warning } from '../../runtime/event-words.ts';
 import { same } from '../../runtime/manifests.ts';
@@ -58,7 +58,7 @@ const UNKNOWN = 'unknown';
 function explainNoSpace(answers: readonly MemberStatus[], memberId: string): string | undefined {
   const own = answers.find((answer) => answer.memberId === memberId);
   if (own?.room?.isDiskFull) return describeFullVolumes([own.name]);
-  if (own && heapPercentOf(own) > DISARM_BELOW_PERCENT)
+  if (own && isHeapFull(own))
     return `keys and their versions fill its heap, so members refuse writes. Delete keys and compact, or raise ${MORE_HEAP}`;
   return undefined;
 }

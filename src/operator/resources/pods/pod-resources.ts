@@ -72,6 +72,10 @@ export function initResources({ resources = memberResources }: PodTemplate): Res
   return { ...resources, limits: { ...limits, memory: larger(limits['memory'], MIN_MEMORY) } };
 }
 
+/** In bytes. No limit counts as an infinite one. */
+export const memoryLimitOf = (resources: Resources | undefined): number =>
+  quantity(resources?.limits?.['memory']) ?? Number.POSITIVE_INFINITY;
+
 type Amount = Amounts[string];
 
 function larger(first: Amount, other: Amount | undefined): Amount {

@@ -4,9 +4,9 @@
  */
 import type { Job } from '../../../kube/kinds.ts';
 import type { Manifest } from '../../../kube/objects.ts';
-import { quantity } from '../../../kube/quantity.ts';
 import type { Container } from '../../../kube/shapes.ts';
 import { NEXT_RESOURCES } from '../labels.ts';
+import { memoryLimitOf } from '../pods/pod-resources.ts';
 import { findOwn } from '../pods/pods.ts';
 
 /** In the words of LimitRanges and quotas. Admission policies have words of their own, but name the same things. */
@@ -22,9 +22,9 @@ export function makeNextTry({ metadata, spec }: Job, refusal: string | undefined
   const { selector: _, template, ...rest } = spec;
   const pod = template?.spec;
   // A quota has room again when another Job ends. A larger Job might never fit.
-  const most = isOverQuota(refusal) ? memoryOf(findOwn(pod?.containers)?.resources) : undefined;
+  const most = isOverQuota(refusal) ? memoryLimitOf(findOwn(pod?.containers)?.resources) : undefined;
   const [resources, ...later] = (JSON.parse(noted) as Container['resources'][]).filter(
-    (next) => most === undefined || memoryOf(next) < most,
+    (next) => most === undefined || memoryLimitOf(next) < most,
   );
   if (!resources || !pod) return undefined;
   const change = (container: Container): Container => ({ ...container, resources });
@@ -50,6 +50,3 @@ export function makeNextTry({ metadata, spec }: Job, refusal: string | undefined
   };
   return next as Manifest;
 }
-
-const memoryOf = (resources: Container['resources']): number =>
-  quantity(resources?.limits?.['memory']) ?? Number.POSITIVE_INFINITY;

@@ -50,6 +50,8 @@ export const describeFullVolumes = (members: readonly string[]): string =>
 /** If more than this share of the quota is used, a disarmed alarm would be back at once. */
 export const DISARM_BELOW_PERCENT = 90;
 
+export const isHeapFull = (status: MemberStatus): boolean => heapPercentOf(status) > DISARM_BELOW_PERCENT;
+
 export const hasSpaceAlarm = (cluster: Pick<AnyCluster, 'status'> | undefined): boolean =>
   cluster?.status?.alarms?.some(({ type }) => type === 'NoSpace') ?? false;
 

@@ -30,7 +30,7 @@ import { isOnSilentNode } from '../../resources/pods/dead-node.ts';
 import { findOwn, obstacleOf, podReady, volumeReportOf } from '../../resources/pods/pods.ts';
 import { MORE_HEAP } from '../../resources/pods/sizing.ts';
 import { admitClients } from '../../resources/replacement/admit-clients.ts';
-import { DISARM_BELOW_PERCENT, heapPercentOf } from '../../resources/space/space.ts';
+import { isHeapFull } from '../../resources/space/space.ts';
 import { messageOf } from '../../runtime/event-words.ts';
 import { type PollAnswer, Polls } from '../../runtime/polls.ts';
 
@@ -336,7 +336,7 @@ async function look(engine: Engine, endpoint: Endpoint, signal: AbortSignal): Pr
     listed: members.length,
     hasLeader: knowsLeader(status),
     isFull: alarms.some(({ type }) => type === 'NoSpace'),
-    ...(heapPercentOf(status) > DISARM_BELOW_PERCENT && { lacksHeap: true }),
+    ...(isHeapFull(status) && { lacksHeap: true }),
   };
 }
 

@@ -2,6 +2,7 @@
 import type { Pod } from '../../../../kube/kinds.ts';
 import { quantity } from '../../../../kube/quantity.ts';
 import type { Progress } from '../../../resources/conditions/progress-reasons.ts';
+import { memoryLimitOf } from '../../../resources/pods/pod-resources.ts';
 import { memberPods } from '../../../resources/pods/pod-template-merge.ts';
 import { endsOf, findOwn } from '../../../resources/pods/pods.ts';
 import { describeLimit } from '../../../resources/pods/sizing.ts';
@@ -9,8 +10,7 @@ import { sizeMemory } from '../../../resources/space/undersized.ts';
 import type { ClusterObserved } from '../cluster-observe.ts';
 import { findLack } from '../members/cluster-members.ts';
 
-const limitOf = (spec: Pod['spec'] | undefined): number =>
-  quantity(findOwn(spec?.containers)?.resources?.limits?.['memory'] ?? '') ?? Number.POSITIVE_INFINITY;
+const limitOf = (spec: Pod['spec'] | undefined): number => memoryLimitOf(findOwn(spec?.containers)?.resources);
 
 export function findMemoryTooSmall({ cluster, children, pods, settings, load }: ClusterObserved): Progress | undefined {
   const wanted = memberPods(settings, cluster.spec).resources?.limits?.['memory'];
