@@ -211,7 +211,7 @@ const members = {
   maintenanceWindow: Type.Optional(maintenanceWindow),
   endLeasesOnRestore: Type.Optional(
     flag(
-      'Which leases a restore, an undo or a recovery ends, so that no former leader finds its lock again. Their keys are deleted. true: all. false: only those that lose or gain a key. Default: also all of up to ten minutes, except in a move or a clone.',
+      'Which leases a restore, an undo or a recovery ends, so that no former leader finds its lock again. Their keys are deleted. true: all. false: only those that lose or gain a key. Default: also those of up to ten minutes, except in a move or a clone. A restore in place spares those that still live with the same keys.',
     ),
   ),
   paused: flag('Whether the operator stops changing anything in this cluster. Members keep running.', false),

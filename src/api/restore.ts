@@ -283,6 +283,7 @@ export const lineage = Type.Object(
     index: revision('The index at which the log of a new etcd begins.'),
     endsLeases: Type.Optional(flag('Whether all leases in the new data end (spec.endLeasesOnRestore).')),
     endsLeasesUpTo: Type.Optional(count('The leases of at most so many seconds end in the new data.')),
+    sparesLeases: Type.Optional(flag('Whether those of them stay that still live with the same keys.')),
     marksEndedLeases: Type.Optional(flag('Whether longer leases that had ended since the backup end again.')),
     keepsUsers: Type.Optional(flag('Whether the new data get the users and roles of the data that they replace.')),
     salt: Type.Optional(text('A text that gives the new data other IDs than any earlier lineage of this number.', 8)),

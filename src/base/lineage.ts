@@ -30,6 +30,8 @@ export interface Lineage {
   readonly endsLeases?: boolean;
   /** The same for the leases of at most so many seconds, in one revision. It does not go into the ids. */
   readonly endsLeasesUpTo?: number;
+  /** Exempts those that live with the same keys in the data that these replace. Members of 0.11.0 ignore it. */
+  readonly sparesLeases?: boolean;
   /** Each member also marks the leases that had ended in the data that these replace (changed-leases.ts). */
   readonly marksEndedLeases?: boolean;
   /** The new data get the users and roles of the lineage before. A member that cannot read those does not begin. */
@@ -39,18 +41,22 @@ export interface Lineage {
 }
 
 /** What the operator decides once for a restore. */
-export type RestoreRules = Pick<Lineage, 'endsLeases' | 'endsLeasesUpTo' | 'marksEndedLeases' | 'keepsUsers'>;
+export type RestoreRules = Pick<
+  Lineage,
+  'endsLeases' | 'endsLeasesUpTo' | 'sparesLeases' | 'marksEndedLeases' | 'keepsUsers'
+>;
 
 /**
  * Only the rules, of a record that may come from anywhere. Their order is part of the stored hash of what members run.
  */
 export function pickRules(record: { readonly [Rule in keyof RestoreRules]?: unknown }): RestoreRules {
-  const { endsLeases, endsLeasesUpTo, marksEndedLeases, keepsUsers } = record;
+  const { endsLeases, endsLeasesUpTo, sparesLeases, marksEndedLeases, keepsUsers } = record;
   return {
     ...(endsLeases === true && { endsLeases }),
     ...(isCount(endsLeasesUpTo, 1) && { endsLeasesUpTo }),
     ...(marksEndedLeases === true && { marksEndedLeases }),
     ...(keepsUsers === true && { keepsUsers }),
+    ...(sparesLeases === true && { sparesLeases }),
   };
 }
 
@@ -217,8 +223,22 @@ export function parseLineageAhead(log: string | undefined): number | undefined {
   return found ? Number(found[1]) : undefined;
 }
 
+/** What a member did to short leases when it made its present data. */
+export interface EndedLeases {
+  /** How many keys it deleted with their leases. Absent: none. */
+  readonly endedKeys?: number | undefined;
+  /** A text that is equal on members that have spared the same leases (changed-leases.ts). Absent: none. */
+  readonly spared?: string | undefined;
+}
+
+/** Only those fields, of a record that may come from anywhere. */
+export const pickEnded = ({ endedKeys, spared }: { readonly [Field in keyof EndedLeases]?: unknown }): EndedLeases => ({
+  ...(isCount(endedKeys, 1) && { endedKeys }),
+  ...(isText(spared) && { spared }),
+});
+
 /** What a member's volume holds. Sizes are the bytes that files take on the volume. */
-export interface VolumeReport {
+export interface VolumeReport extends EndedLeases {
   readonly freeBytes: number;
   /** The size of the present data. */
   readonly presentBytes: number;
@@ -226,8 +246,6 @@ export interface VolumeReport {
   readonly aside: readonly { readonly lineage: number; readonly bytes: number }[];
   /** Present if the users of the present data come from the member's own earlier data. */
   readonly begunWith?: BegunWith;
-  /** How many keys the member deleted with their leases when it made the present data. Absent: none. */
-  readonly endedKeys?: number;
   /** How many keys and older versions the present data have. Only a member that runs tells it. */
   readonly versions?: number;
   /** How much of its heap the data may take. Only a member that runs tells it. */
@@ -282,8 +300,8 @@ export function volumeReportIn(message: string | undefined): VolumeReport | unde
 
 /** Reads a report as JSON. Fields that this version does not know do not matter. */
 export function volumeReportFrom(text: string): VolumeReport | undefined {
-  const { freeBytes, presentBytes, aside: listed, begunWith: begun, endedKeys, ...live } = objectIn(text);
-  const { versions, maxHeapBytes, heapBytesPerKey, hashedShare } = live;
+  const { freeBytes, presentBytes, aside: listed, begunWith: begun, ...more } = objectIn(text);
+  const { versions, maxHeapBytes, heapBytesPerKey, hashedShare } = more;
   if (!isCount(freeBytes, 0) || !isCount(presentBytes, 0) || !Array.isArray(listed)) return undefined;
   const aside = listed
     .map(fieldsOf)
@@ -293,7 +311,7 @@ export function volumeReportFrom(text: string): VolumeReport | undefined {
     freeBytes,
     presentBytes,
     aside,
-    ...(isCount(endedKeys, 1) && { endedKeys }),
+    ...pickEnded(more),
     ...(isCount(versions, 0) && { versions }),
     ...(isCount(maxHeapBytes, 1) && isCount(heapBytesPerKey, 1) && { maxHeapBytes, heapBytesPerKey }),
     ...(typeof hashedShare === 'number' && { hashedShare }),

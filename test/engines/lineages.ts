@@ -117,8 +117,9 @@ export async function begin(members: Members, client: EtcdClient, lineage: Linea
     until('an answer', () => engine.recordsHash(members.endpoint(name), revision)),
   );
   expect(hashes).toEqual(names.map(() => ({ hash: hashes[0]!.hash, compactRevision: revision })));
-  for (const found of await statuses()) {
-    expect(found.revision).toBe(revision);
+  for (const [at, found] of (await statuses()).entries()) {
+    const { endedKeys } = (lineage.endsLeasesUpTo && (await members.volume(names[at]!))) || {};
+    expect(found.revision).toBe(endedKeys ? revision + 1 : revision);
     expect(found.clusterId).not.toBe(before!.clusterId);
   }
   expect(await everywhere(members, (name) => members.readyz(name))).toEqual([503, 503, 503]);

@@ -4,7 +4,13 @@ import { formedMembers } from '../member/formed-members.ts';
 import { TestCluster } from '../member/members.ts';
 import { formedEtcds } from './etcd/etcd-members.ts';
 import { Pods } from './etcd/pods.ts';
-import { endLocksAtMoment, endLocksByArchive, LockedCluster, replaceUnopened } from './restored-locks.ts';
+import {
+  endLocksAtMoment,
+  endLocksByArchive,
+  LockedCluster,
+  replaceUnopened,
+  spareShortLeases,
+} from './restored-locks.ts';
 
 async function etcds() {
   const pods = await Pods.of();
@@ -41,4 +47,6 @@ describe.each([
   test('end if a moment in an archive changes their keys', () => endLocksByArchive(cluster, true));
   test('end if a whole archive changes their keys, and come back if they had ended', () =>
     endLocksByArchive(cluster, false));
+  test('stay if they are short and live with the same keys, unless members differ in that', () =>
+    spareShortLeases(cluster));
 });

@@ -8,7 +8,8 @@ import { join } from 'node:path';
 import { expect } from '@jest/globals';
 import { etcdTools } from '../../hack/kubernetes/go-build.ts';
 import { versions } from '../../hack/kubernetes/parts.ts';
-import { type LineageOrigin, raisedAbove } from '../../src/base/lineage.ts';
+import { type LineageOrigin, type RestoreRules, raisedAbove } from '../../src/base/lineage.ts';
+import type { Endpoint } from '../../src/engines/engine.ts';
 import type { EtcdClient } from '../../src/etcd/client.ts';
 import { methods } from '../../src/etcd/methods.ts';
 import { runJob } from '../../src/tools/jobs/job-command.ts';
@@ -64,8 +65,8 @@ export class LockedCluster {
 
   lock = (name: string): Promise<Holder> => this.etcdctl('lock', `--ttl=${seconds}`, name);
 
-  async grant(): Promise<string> {
-    return (await this.#client.call(methods.leaseGrant, { ID: '0', TTL: 3_600 })).ID;
+  async grant(TTL = 3_600): Promise<string> {
+    return (await this.#client.call(methods.leaseGrant, { ID: '0', TTL })).ID;
   }
 
   /** Resolves to the revision. */
@@ -108,12 +109,27 @@ export class LockedCluster {
     return { archive: { key } };
   }
 
-  /** The members begin the next lineage, and keep clients out. */
-  async replace(origin: LineageOrigin): Promise<void> {
+  /** The members begin the next lineage, and keep clients out. Resolves to its first revision. */
+  async replace(origin: LineageOrigin, rules: RestoreRules = {}): Promise<number> {
     const last = await shut(this.#members);
     this.ends.set(this.lineage, last);
     const lineage = { number: ++this.lineage, revision: raisedAbove(last, last), members: this.#members.names, origin };
-    await begin(this.#members, this.#client, lineage);
+    await begin(this.#members, this.#client, { ...lineage, ...rules });
+    return lineage.revision;
+  }
+
+  /** How many different things the members report of the leases that they have spared. */
+  async countSparings(): Promise<number> {
+    const reports = await Promise.all(this.#members.names.map((name) => this.#members.volume(name)));
+    return new Set(reports.map((report) => report!.spared)).size;
+  }
+
+  /** Writes once, and compares the hashes of the members at that revision. */
+  async expectEqual(): Promise<void> {
+    const revision = await this.put('compared');
+    const hashOf = (endpoint: Endpoint) => until('a hash', () => this.#members.engine.recordsHash(endpoint, revision));
+    const hashes = await Promise.all(this.#endpoints.map(hashOf));
+    expect(hashes).toEqual(hashes.map(() => hashes[0]));
   }
 
   /** The first member finds its present data damaged at its next start. */
@@ -241,4 +257,36 @@ export async function replaceUnopened(cluster: LockedCluster): Promise<void> {
     await cluster.open();
     expect(await cluster.live(loses, gains)).toEqual([isReturn, isReturn]);
   }
+}
+
+/** The default rules, through a moment, its undo and an archive. Then one member cannot tell which leases live. */
+export async function spareShortLeases(cluster: LockedCluster): Promise<void> {
+  const ending = { endsLeasesUpTo: 600 };
+  const sparing = { ...ending, sparesLeases: true };
+  const [steady, gains, ended] = [await cluster.grant(600), await cluster.grant(600), await cluster.grant(600)];
+  for (const [name, lease] of Object.entries({ steady, gains })) await cluster.put(`short/${name}`, lease);
+  const moment = await cluster.put('short/ended', ended);
+  const archive = await cluster.save();
+  await cluster.put('short/gained', gains);
+  await cluster.revoke(ended);
+  const expectLeft = async (...keys: string[]) => {
+    expect([await cluster.countSparings(), await cluster.keys('short')]).toEqual([1, keys]);
+    await cluster.open();
+    await cluster.expectEqual();
+    expect(await cluster.live(steady, gains, ended)).toEqual([keys.length > 0, false, false]);
+  };
+
+  const aside = cluster.lineage;
+  await cluster.replace({ aside, until: moment }, sparing);
+  await expectLeft('short/steady');
+  await cluster.replace({ aside, until: cluster.ends.get(aside)! }, sparing);
+  await expectLeft('short/steady');
+  await cluster.replace(archive, sparing);
+  await expectLeft('short/steady');
+
+  cluster.damageFirst();
+  const first = await cluster.replace(archive, sparing);
+  expect(await cluster.countSparings()).toBe(2);
+  await cluster.replace({ aside: cluster.lineage, until: first }, ending);
+  await expectLeft();
 }

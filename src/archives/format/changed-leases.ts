@@ -11,7 +11,7 @@
  * (`planLeaseEnds`).
  */
 import { hash } from 'node:crypto';
-import type { Lineage } from '../../base/lineage.ts';
+import type { EndedLeases, Lineage } from '../../base/lineage.ts';
 
 /** A key that was deleted and created again is another one: it has a new place in the queue of a lock. */
 export interface LeasedKey {
@@ -59,6 +59,22 @@ export interface Earlier {
   readonly source?: KeysByLease | undefined;
   /** The data of the lineage before. Absent: these are the source, or the member cannot read them. */
   readonly givenUp?: KeysByLease | undefined;
+}
+
+/** `ids`: the short leases that stay. */
+export type Sparing = Pick<EndedLeases, 'spared'> & { readonly ids: ReadonlySet<string> };
+
+/**
+ * For `Lineage.sparesLeases`. `short`: the leases of the new data that would end. `living`: those of the replaced data,
+ * if the member can read them as they were when clients were kept out.
+ *
+ * The others end outside the log, so members that spare different ones have different data, and the operator compares
+ * `spared`. A member that cannot tell says so, because one that starts later may spare some.
+ */
+export function spareLeases(short: KeysByLease, living: KeysByLease | undefined): Sparing {
+  const ids = new Set(short.keys().filter((id) => living?.get(id) === short.get(id)));
+  if (ids.size > 0) return { ids, spared: hash('sha256', [...ids].sort().join()).slice(0, 16) };
+  return living === undefined && short.size > 0 ? { ids, spared: 'unknown' } : { ids };
 }
 
 /**

@@ -1,7 +1,8 @@
 /** Gives a member the data of the lineage that its cluster wants: made of its own older ones, or of an archive. */
 
-import type { KeysByLease } from '../../archives/format/changed-leases.ts';
-import { type Lineage, leaseLimitOf, notShutWords, survivorRevision } from '../../base/lineage.ts';
+import { join } from 'node:path';
+import { type KeysByLease, spareLeases } from '../../archives/format/changed-leases.ts';
+import { type Lineage, leaseLimitOf, notShutWords, pickEnded, survivorRevision } from '../../base/lineage.ts';
 import { hashRootPassword } from '../../etcd/root-password.ts';
 import type { Restored } from '../mvcc/restore.ts';
 import type { MemberIdentity } from '../peers/member-ids.ts';
@@ -46,18 +47,20 @@ export function realFiles(
       const { genesis } = identity;
       const { origin, revision } = lineage;
       // Before the other data are read, so that only one state is in use at a time.
-      const { givenUp, present } = await readReplaced(root, from, open);
+      const { givenUp, living, present } = await readReplaced(root, from, open);
       const beginning: Beginning = {
         configuration: configurationOf(genesis.members.map(({ id }) => id)),
         genesis,
         revision,
         until: origin && 'until' in origin ? origin.until : undefined,
         leaseLimit: leaseLimitOf(lineage),
+        spare: prepareSparing(lineage, living),
         users: present && { section: present.encode() },
         isShut: true,
         values: open.values,
       };
-      const renewal = { into, identity, open, lineage, beginning, givenUp };
+      const isOfPresent = from === join(root, folders.data);
+      const renewal = { into, identity, open, lineage, beginning, givenUp, isOfPresent };
       const made = await (from === undefined
         ? renewFromArchive(renewal)
         : renewFromOwn(renewal, dataPaths(root, from)));
@@ -66,11 +69,14 @@ export function realFiles(
       const users = present ?? made.users;
       return {
         users: users && { authRevision: users.revision, usersOn: users.isEnabled },
-        endedKeys: made.state?.endedKeys,
+        ...pickEnded(made.state ?? {}),
       };
     },
   };
 }
+
+const prepareSparing = ({ sparesLeases }: Lineage, living: KeysByLease | undefined): Beginning['spare'] =>
+  sparesLeases ? (short) => spareLeases(short, living) : undefined;
 
 interface Renewal {
   readonly into: string;
@@ -79,6 +85,8 @@ interface Renewal {
   readonly lineage: Lineage;
   readonly beginning: Beginning;
   readonly givenUp: KeysByLease | undefined;
+  /** The new data are made of those that they replace. */
+  readonly isOfPresent: boolean;
 }
 
 /** A text: why the data cannot be made. `users`: those of the member's own data that they were made of. */
@@ -94,7 +102,7 @@ async function renewFromArchive({ into, identity, open, lineage, beginning, give
 }
 
 async function renewFromOwn(
-  { into, identity, open, lineage, beginning, givenUp }: Renewal,
+  { into, identity, open, lineage, beginning, givenUp, isOfPresent }: Renewal,
   from: DataPaths,
 ): Promise<Renewed> {
   const { origin, revision } = lineage;
@@ -104,9 +112,11 @@ async function renewFromOwn(
   const why = isSurvivor ? undefined : unfit(old, beginning.until!);
   if (why !== undefined) return why;
   const { users, revision: own, store } = old.keyValues;
+  const source = readKeysByLease(store);
+  const spare = isOfPresent ? prepareSparing(lineage, source) : beginning.spare;
   const raised = isSurvivor
     ? { ...beginning, revision: revision && survivorRevision(revision, own) }
-    : { ...beginning, endLeases: prepareLeaseEnds({ source: readKeysByLease(store), givenUp }, lineage) };
+    : { ...beginning, spare, endLeases: prepareLeaseEnds({ source, givenUp }, lineage) };
   return {
     state: await fillDataDir(into, identity, open, (snapshots) => seedFromAside(old, snapshots, raised)),
     users,
@@ -133,12 +143,19 @@ async function readOld(paths: DataPaths, open: DataOptions): Promise<OpenedData>
   return old;
 }
 
-/** The leases and the users of the data that the new ones replace, where these count and are not `from`. */
+/**
+ * The leases and the users of the data that the new ones replace, where these count and are not `from`. `living`: the
+ * same leases, if no later change of them can be missing.
+ */
 async function readReplaced(
   root: string,
   from: string | undefined,
   open: DataOptions,
-): Promise<{ readonly givenUp?: KeysByLease; readonly present?: UsersView | undefined }> {
+): Promise<{
+  readonly givenUp?: KeysByLease;
+  readonly living?: KeysByLease | undefined;
+  readonly present?: UsersView | undefined;
+}> {
   const place = [embeddedFolders(root), open.options.lineage!, from, open.ground?.disk ?? realDisk] as const;
   const withUsers = await findPresentUsers(...place);
   const folder = withUsers ?? (open.options.lineage!.endsLeases ? undefined : await findGivenUp(...place));
@@ -147,7 +164,8 @@ async function readReplaced(
   try {
     const { store, users, alarms } = (await readOld(dataPaths(root, folder), { ...open, values })).keyValues;
     if (withUsers && !alarms.isShut) throw new Error(notShutWords);
-    return { givenUp: readKeysByLease(store), present: withUsers ? users : undefined };
+    const givenUp = readKeysByLease(store);
+    return { givenUp, living: alarms.isShut ? givenUp : undefined, present: withUsers ? users : undefined };
   } catch (error) {
     if (withUsers) throw lacksPresentUsers(error);
     // Damage may be the reason for the restore. The other members mark the leases.

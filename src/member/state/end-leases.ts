@@ -23,5 +23,9 @@ export function prepareLeaseEnds(earlier: Earlier, lineage: Lineage): EndLeases 
   };
 }
 
-export const readKeysByLease = (store: Pick<MvccStore, 'leases' | 'leasedKeys'>): KeysByLease =>
-  new Map(Array.from(store.leases.values(), ({ id }) => [id, encodeLeasedKeys(store.leasedKeys(id))]));
+export const readKeysByLease = (store: Pick<MvccStore, 'leases' | 'leasedKeys'>, limit = Infinity): KeysByLease =>
+  new Map(
+    [...store.leases.values()]
+      .filter(({ ttl }) => ttl <= limit)
+      .map(({ id }) => [id, encodeLeasedKeys(store.leasedKeys(id))]),
+  );

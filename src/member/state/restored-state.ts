@@ -10,17 +10,19 @@
 import { createReadStream } from 'node:fs';
 import { open, rm } from 'node:fs/promises';
 import { blockBytes } from '../../archives/format/blocks.ts';
+import type { KeysByLease, Sparing } from '../../archives/format/changed-leases.ts';
 import { expectEngine } from '../../archives/format/check.ts';
 import { readBytes, readMeta, verifyArchiveFile, withPlace } from '../../archives/format/file.ts';
 import { expectRevision, unknownLeaseSeconds } from '../../archives/format/moment.ts';
 import { restoredRevision } from '../../archives/format/restored-revision.ts';
 import type { ArchiveMeta, TakenFacts } from '../../archives/format/types.ts';
 import { writeAll } from '../../base/durable-files.ts';
+import type { EndedLeases } from '../../base/lineage.ts';
 import { isSealed } from '../../etcd/maintenance-stream.ts';
 import { type Restored, renewStore, restoreStore } from '../mvcc/restore.ts';
 import type { Snapshot, SnapshotHeader } from '../mvcc/types.ts';
 import type { ValueFile } from '../storage/value-file.ts';
-import type { EndLeases } from './end-leases.ts';
+import { type EndLeases, readKeysByLease } from './end-leases.ts';
 import { fitsHeader, moveState } from './move-state.ts';
 import { savedMetaOf, verifySeal } from './saved-state.ts';
 import { piecesOf, type StatePiece } from './state-pieces.ts';
@@ -49,6 +51,8 @@ export interface Taking {
   readonly endLeases?: EndLeases | undefined;
   /** Leases of at most so many seconds end after the first revision, at which the data are still the archive's. */
   readonly leaseLimit?: number | undefined;
+  /** Chooses those of them that stay. Absent: none does. */
+  readonly spare?: ((short: KeysByLease) => Sparing) | undefined;
   /** The section `users` of another state, which replaces the archive's. It is absent in a state without users. */
   readonly users?: { readonly section: Uint8Array | undefined } | undefined;
   /** The hash of root's new password. Absent: root keeps its own. */
@@ -62,8 +66,7 @@ export interface Taking {
   readonly count: (piece: Uint8Array, crc64?: bigint) => void;
 }
 
-/** `endedKeys`: how many keys were deleted with their leases. */
-export type FirstState = Restored & { readonly endedKeys?: number };
+export type FirstState = Restored & EndedLeases;
 
 /**
  * `meta`: what the archive says about its state. The file may have been replaced since it was read, so the state is
@@ -190,6 +193,7 @@ export async function writeFirstState(
     revision: raised,
     endLeases,
     leaseLimit = 0,
+    spare,
     users,
     rootHash,
     values,
@@ -206,7 +210,8 @@ export async function writeFirstState(
   const revision = raise(store.revision, raised);
   store.restoreRevisions(revision, revision);
   while (store.sweep());
-  const ending = [...store.leases.values()].filter(({ ttl }) => ttl <= leaseLimit);
+  const { ids: staying, spared } = spare?.(readKeysByLease(store, leaseLimit)) ?? {};
+  const ending = [...store.leases.values()].filter(({ id, ttl }) => ttl <= leaseLimit && !staying?.has(id));
   const endedKeys = store.revokeLeases(ending.map(({ id }) => id));
   // Afterwards, so that no lease that has ended gets a mark.
   endLeases?.(store);
@@ -229,7 +234,7 @@ export async function writeFirstState(
   for (const _ of adoption?.moveValues('all') ?? []);
   // The member goes on with this store, which would never free what an open snapshot may still show.
   snapshot.release();
-  return { store, header: snapshot.header, sections, endedKeys };
+  return { store, header: snapshot.header, sections, endedKeys, spared };
 }
 
 function withRootPassword(sections: Restored['sections'], hash: string | undefined): Restored['sections'] {

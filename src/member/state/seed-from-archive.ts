@@ -15,7 +15,7 @@ import { type FirstState, lastOf, readArchiveMeta, type Taking, takeState } from
 import { isSavedState } from './saved-state.ts';
 
 /** How a cluster begins. Apart from `values`, it is the same for every member. */
-export interface Beginning extends Pick<Taking, 'values' | 'leaseLimit' | 'users'> {
+export interface Beginning extends Pick<Taking, 'values' | 'leaseLimit' | 'spare' | 'users'> {
   readonly configuration: Configuration;
   readonly genesis: Genesis;
   /** The revision that its state is taken back to. */

@@ -4,7 +4,14 @@
  * its next start goes on, and finds both whole.
  */
 import { basename, dirname, join } from 'node:path';
-import { type BegunWith, begunWithFrom, formatLineageAhead, type Lineage } from '../../base/lineage.ts';
+import {
+  type BegunWith,
+  begunWithFrom,
+  type EndedLeases,
+  formatLineageAhead,
+  type Lineage,
+  pickEnded,
+} from '../../base/lineage.ts';
 import { asideName } from './aside-folders.ts';
 import { type Disk, realDisk } from './disk.ts';
 import { StorageError } from './storage-errors.ts';
@@ -29,9 +36,8 @@ export type Make = (into: string, from: string | undefined) => Promise<Made>;
 /** A text: why that cannot be done. */
 export type Made = string | Begun | undefined;
 /** What a member remembers of how it made its data. See `VolumeReport`. */
-export interface Begun {
+export interface Begun extends EndedLeases {
   readonly users?: FirstUsers | undefined;
-  readonly endedKeys?: number | undefined;
 }
 export type FirstUsers = Omit<BegunWith, 'lineage'>;
 
@@ -268,11 +274,11 @@ export async function markLineage(
   mark: string,
   number: number,
   disk: Disk,
-  { users, endedKeys }: Begun = {},
+  { users, ...ended }: Begun = {},
 ): Promise<void> {
   const path = join(folder, mark);
   const aside = `${path}.tmp`;
-  const record: Mark = { number, begunWith: users && { lineage: number, ...users }, endedKeys: endedKeys || undefined };
+  const record: Mark = { number, begunWith: users && { lineage: number, ...users }, ...pickEnded(ended) };
   await disk.makeFolder(dirname(path));
   await disk.remove(aside);
   await disk.writeNew(aside, Buffer.from(`${JSON.stringify(record)}\n`));
@@ -286,10 +292,9 @@ const freeName = (name: string, names: readonly string[]): string => {
   for (let copy = 2, free = name; ; free = `${name}.${copy++}`) if (!names.includes(free)) return free;
 };
 
-interface Mark {
+interface Mark extends EndedLeases {
   readonly number: number;
   readonly begunWith?: BegunWith | undefined;
-  readonly endedKeys?: number | undefined;
 }
 
 /**
@@ -300,8 +305,8 @@ export async function readMark({ root, data, mark }: MemberFolders, disk: Disk):
   const names = await listIfThere(dirname(path), disk);
   if (names.length === 0) return undefined;
   if (!names.includes(basename(path))) return { number: 1 };
-  const { number, begunWith, endedKeys } = JSON.parse((await disk.read(path)).toString()) as Mark;
-  return { number, begunWith: begunWithFrom(begunWith), endedKeys };
+  const { number, begunWith, ...ended } = JSON.parse((await disk.read(path)).toString()) as Mark;
+  return { number, begunWith: begunWithFrom(begunWith), ...pickEnded(ended) };
 }
 
 export const listIfThere = (folder: string, disk: Disk): Promise<string[]> =>

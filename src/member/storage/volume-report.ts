@@ -1,7 +1,7 @@
 /** Measures what a member's volume holds. */
 import { lstat, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { VolumeReport } from '../../base/lineage.ts';
+import { pickEnded, type VolumeReport } from '../../base/lineage.ts';
 import { lineageAside } from './aside-folders.ts';
 import { type Disk, readDiskSize } from './disk.ts';
 import { type MemberFolders, readMark } from './lineage-folders.ts';
@@ -40,12 +40,12 @@ export async function measureVolume(folders: MemberFolders, disk: Disk, meter: M
     if (lineage !== undefined)
       sizes.set(lineage, (sizes.get(lineage) ?? 0) + (await meter.usedBytes(join(root, name))));
   }
-  const { begunWith, endedKeys } = (await readMark(folders, disk)) ?? {};
+  const { begunWith, ...ended } = (await readMark(folders, disk)) ?? {};
   return {
     freeBytes: await meter.freeBytes(root),
     presentBytes: await meter.usedBytes(join(root, folders.data)),
     aside: Array.from(sizes, ([lineage, bytes]) => ({ lineage, bytes })).sort((a, b) => a.lineage - b.lineage),
     ...(begunWith && { begunWith }),
-    ...(endedKeys && { endedKeys }),
+    ...pickEnded(ended),
   };
 }

@@ -5,6 +5,7 @@ import {
   markOf,
   mayEndLeases,
   planLeaseEnds,
+  spareLeases,
 } from '../../../src/archives/format/changed-leases.ts';
 import type { LineageOrigin } from '../../../src/base/lineage.ts';
 
@@ -87,3 +88,22 @@ test.each([
     marks,
   ),
 );
+
+test.each([
+  ['lives with the same keys', held(a), [id]],
+  ['lives with other keys', held(b), []],
+  ['lives with a key that was created again', held(again), []],
+  ['lives without its keys', held(none), []],
+  ['has ended, while another one has its key', taken(a), []],
+  ['may live, in data that cannot be read', undefined, []],
+])('a short lease that %s: %j spares %j', (_, living, ids) =>
+  expect([...spareLeases(held(a), living).ids]).toEqual(ids),
+);
+
+test('members report the same only if they have spared the same leases, and know that', () => {
+  const both = taken(b, [[id, a]]);
+  const reports = [both, held(a), taken(b), undefined, ended].map((living) => spareLeases(both, living).spared);
+  expect([new Set(reports).size, reports.at(-1)]).toEqual([5, undefined]);
+  expect(spareLeases(new Map([...both].reverse()), both).spared).toBe(reports[0]);
+  expect(spareLeases(ended, undefined).spared).toBeUndefined();
+});

@@ -6,6 +6,7 @@
  */
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { versions } from '../../../hack/kubernetes/parts.ts';
+import { findCondition } from '../../../src/api/conditions.ts';
 import { methods } from '../../../src/etcd/methods.ts';
 import { persistentVolumeClaims, pods } from '../../../src/kube/kinds.ts';
 import { until } from '../../setup/until.ts';
@@ -81,23 +82,34 @@ describe.each([
     }
   }
 
-  test.concurrent('by default short and ended leases end, a clone keeps all, and a lost cluster returns above its revisions', () =>
+  test.concurrent('by default only undisturbed leases stay, a clone keeps all, and a lost cluster returns above its revisions', () =>
     on('default', async (ground) => {
       await begin(ground);
       await hold(ground, 'lock', '5', 600);
+      await hold(ground, 'service', '6', 600);
       await ground.create(kinds.snapshot, 'locked', { clusterName: 'c', storeName: 'archives' });
       await ground.condition(kinds.snapshot, 'locked', 'Complete', complete);
       await expire(ground, '1');
+      await expire(ground, '5');
+      await hold(ground, 'lock', '7', 600);
       const source = { snapshotName: 'locked' };
       const readEnded = async (name: string) => (await ground.get(kinds.restore, name))?.status?.endedKeys;
       await restore(ground, 'back', source);
-      await expectKeys(ground, 'kept', 'plain', 'session');
+      await expectKeys(ground, 'kept', 'plain', 'service', 'session');
+      const { message } = findCondition((await ground.get(kinds.restore, 'back'))?.status?.conditions, 'Complete')!;
+      expect(message).toContain('which deleted 1 key. Restart services that register themselves');
       await restore(ground, 'undo', { undoOf: 'back' });
-      await expectKeys(ground, 'kept', 'plain', 'session');
+      await expectKeys(ground, 'kept', 'plain', 'service', 'session');
       expect([await readEnded('back'), await readEnded('undo')]).toEqual([1, 1]);
 
       await restore(ground, 'clone', source, { newCluster: { name: 'clone', spec: { ...spec, replicas: 1 } } });
-      expect(Object.keys(await everythingOf(ground, 'clone-0'))).toEqual(['kept', 'leader', 'lock', 'session']);
+      expect(Object.keys(await everythingOf(ground, 'clone-0'))).toEqual([
+        'kept',
+        'leader',
+        'lock',
+        'service',
+        'session',
+      ]);
 
       const seen = await readRevision(ground);
       await ground.create(kinds.snapshot, 'later', { clusterName: 'c', storeName: 'archives' });
@@ -107,7 +119,7 @@ describe.each([
       await loseCluster(ground);
       await restore(ground, 'again', source, { newCluster: { name: 'c', spec } });
       await expectKeys(ground, 'kept', 'leader', 'plain', 'session');
-      expect(await readEnded('again')).toBe(1);
+      expect(await readEnded('again')).toBe(2);
       expect(await readRevision(ground)).toBeGreaterThan(seen);
     }));
 

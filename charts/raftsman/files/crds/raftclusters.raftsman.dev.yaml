@@ -2588,8 +2588,9 @@ spec:
                       default: 60
                 endLeasesOnRestore:
                   description: "Which leases a restore, an undo or a recovery ends, so that no former leader finds its lock again. Their
-                    keys are deleted. true: all. false: only those that lose or gain a key. Default: also all of up to
-                    ten minutes, except in a move or a clone."
+                    keys are deleted. true: all. false: only those that lose or gain a key. Default: also those of up to
+                    ten minutes, except in a move or a clone. A restore in place spares those that still live with the
+                    same keys."
                   type: boolean
                 paused:
                   description: "Whether the operator stops changing anything in this cluster. Members keep running. Default: false."

@@ -7,7 +7,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "95"
+    raftsman.dev/extent: "96"
 spec:
   group: raftsman.dev
   names:
@@ -406,6 +406,9 @@ spec:
                           format: int64
                           minimum: 0
                           maximum: 9007199254740991
+                        sparesLeases:
+                          description: Whether those of them stay that still live with the same keys.
+                          type: boolean
                         marksEndedLeases:
                           description: Whether longer leases that had ended since the backup end again.
                           type: boolean

@@ -7,7 +7,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "752"
+    raftsman.dev/extent: "753"
 spec:
   group: raftsman.dev
   names:
@@ -2782,7 +2782,8 @@ spec:
                             endLeasesOnRestore:
                               description: "Which leases a restore, an undo or a recovery ends, so that no former leader finds its lock again. Their
                                 keys are deleted. true: all. false: only those that lose or gain a key. Default: also
-                                all of up to ten minutes, except in a move or a clone."
+                                those of up to ten minutes, except in a move or a clone. A restore in place spares those
+                                that still live with the same keys."
                               type: boolean
                             paused:
                               description: "Whether the operator stops changing anything in this cluster. Members keep running. Default: false."
@@ -3401,6 +3402,9 @@ spec:
                           format: int64
                           minimum: 0
                           maximum: 9007199254740991
+                        sparesLeases:
+                          description: Whether those of them stay that still live with the same keys.
+                          type: boolean
                         marksEndedLeases:
                           description: Whether longer leases that had ended since the backup end again.
                           type: boolean

@@ -8,12 +8,18 @@ import { counted } from '../words/units.ts';
 const SHORT_LEASE_SECONDS = 600;
 export const SHORT_LEASES = `of up to ${SHORT_LEASE_SECONDS / 60} minutes`;
 
-type LeaseEnds = Pick<RestoreRules, 'endsLeases' | 'endsLeasesUpTo'>;
+type LeaseEnds = Pick<RestoreRules, 'endsLeases' | 'endsLeasesUpTo' | 'sparesLeases'>;
 
 /** `byDefault`: whether short leases end if the spec is silent. */
 export function chooseLeaseEnds({ endLeasesOnRestore }: RaftCluster['spec'], byDefault = true): LeaseEnds {
   if (endLeasesOnRestore) return { endsLeases: true };
   return endLeasesOnRestore === undefined && byDefault ? { endsLeasesUpTo: SHORT_LEASE_SECONDS } : {};
+}
+
+/** Only the data of a running cluster show which leases still live. */
+export function chooseLeaseEndsInPlace(cluster: RaftCluster): LeaseEnds {
+  const ends = chooseLeaseEnds(cluster.spec);
+  return ends.endsLeasesUpTo && !hasLostAllData(cluster) ? { ...ends, sparesLeases: true } : ends;
 }
 
 /** Whether the archive was taken of a cluster with this namespace and name. */
@@ -27,10 +33,13 @@ export const isOfOwnName = ({ metadata: { namespace = 'default', name } }: RaftC
 export const chooseFirstLeaseEnds = (cluster: RaftCluster, key: string): LeaseEnds =>
   chooseLeaseEnds(cluster.spec, isOfOwnName(cluster, key));
 
-/** A sentence for a result. None if no key was deleted. */
-export function describeEndedKeys(keys: number | undefined, { endsLeases }: LeaseEnds): string[] {
-  const which = endsLeases ? 'All leases' : `Leases ${SHORT_LEASES}`;
-  return keys ? [`${which} have ended, which deleted ${counted(keys, 'key')}`] : [];
+/** Some libraries register a service only once, and do not notice that its key is gone. */
+export const REGISTER_AGAIN = 'Restart services that register themselves under a lease';
+
+/** Sentences for a result. None if no key was deleted. */
+export function describeEndedKeys(keys: number | undefined, { endsLeases, sparesLeases }: LeaseEnds): string[] {
+  const which = endsLeases ? 'All leases' : sparesLeases ? `Some leases ${SHORT_LEASES}` : `Leases ${SHORT_LEASES}`;
+  return keys ? [`${which} have ended, which deleted ${counted(keys, 'key')}`, REGISTER_AGAIN] : [];
 }
 
 interface UsersFacts {

@@ -1,7 +1,7 @@
 /** Decides once what the members do to the leases and users of the restored data. */
 import type { BackupUsersCause, RaftRestoreStatus } from '../../../api/restore.ts';
 import type { RestoreRules } from '../../../base/lineage.ts';
-import { chooseLeaseEnds, findUsersCause } from '../../resources/replacement/restore-rules.ts';
+import { chooseLeaseEndsInPlace, findUsersCause } from '../../resources/replacement/restore-rules.ts';
 import type { WithCluster } from '../existing-cluster/existing-cluster.ts';
 import type { Goal } from './goal.ts';
 
@@ -11,7 +11,7 @@ export interface Decision extends Pick<RaftRestoreStatus, 'backupUsers'> {
 
 export function chooseRules(observed: WithCluster, goal: Goal): Decision {
   const { restore, target } = observed;
-  const leases = chooseLeaseEnds(target.spec);
+  const leases = chooseLeaseEndsInPlace(target);
   // After another restore or a loss, a lease may be absent although it never ended. Its keys may be all that a user
   // wants back.
   const isUnbroken = goal.origin.archive && restore.status?.archive?.clusterId === target.status?.clusterId;

@@ -2,6 +2,7 @@
 
 import { compareBeginnings, isSameBeginning, leaseLimitOf, pickRules, raisedAbove } from '../../../base/lineage.ts';
 import { quorumOf } from '../../../engines/engine.ts';
+import { SHORT_LEASES } from '../../resources/replacement/restore-rules.ts';
 import type { ReplacedMember } from '../replacement/replaced-members.ts';
 import { beginningAt } from '../replacement/replaced-members.ts';
 import type { RestorePlan } from '../restore-types.ts';
@@ -22,7 +23,7 @@ export function compareMembers(underway: Underway): RestorePlan | Pending {
   // An operator that has just begun knows no hash yet.
   if (compared.length < Math.max(ageMs < ABSENT_MS ? possible : 0, quorumOf(size)))
     return { ...waiting, isHopeless: silence !== undefined && possible < quorumOf(size) };
-  const unsure = compareKeys(underway, compared) ?? compareUsers(underway, compared);
+  const unsure = compareKeys(underway, compared) ?? compareBeginners(underway, compared);
   if (unsure) return unsure;
   const { endedKeys } = compared.find((member) => member.endedKeys !== undefined) ?? {};
   if (endedKeys === undefined && leaseLimitOf(replacement.lineage) !== undefined && ageMs < ABSENT_MS) return waiting;
@@ -55,21 +56,59 @@ function compareKeys(underway: Underway, compared: readonly ReplacedMember[]): P
 }
 
 /**
- * Members change users and roles although clients are kept out, and they end one after another. So they may begin with
- * different ones, which no hash shows. A member that lacks a change would refuse later writes without a word. So only
- * those members go on that are known to have all changes, as one more lineage. The others join them.
+ * Members may begin with different users or leases, which no hash shows. They would later refuse writes, or lack keys,
+ * without a word. So they begin one more lineage, in which they cannot differ.
  */
-function compareUsers(underway: Underway, compared: readonly ReplacedMember[]): RestorePlan | Pending | undefined {
+function compareBeginners(underway: Underway, compared: readonly ReplacedMember[]): RestorePlan | Pending | undefined {
   const { volumes, replacement, state, ageMs } = underway;
-  const { number, revision = 0, members = [], origin } = replacement.lineage!;
+  const { number, revision = 0, members = [], sparesLeases } = replacement.lineage!;
   if (members.length === 1) return undefined;
-  const begunWith = ({ name }: ReplacedMember) => volumes?.reports.get(name)?.begunWith;
-  const reporting = compared.filter((member) => begunWith(member)?.lineage === number);
   if (compared.some(({ name }) => volumes?.silent.includes(name)) && ageMs < ABSENT_MS)
     return {
-      message: 'the users of the members are compared',
-      failure: 'the members did not tell which users they have',
+      message: 'the users and leases of the members are compared',
+      failure: 'the members did not tell which users and leases they have',
     };
+  // A member that reports nothing has spared none, as those of 0.11.0 do. The pod of an absent one may be an old one.
+  const spared = members.map((name) =>
+    namesOf(compared).includes(name) ? volumes?.reports.get(name)?.spared : undefined,
+  );
+  const leasesDiffer = sparesLeases && new Set(spared).size > 1;
+  const best = findBestUsers(underway, compared);
+  if (!best && !leasesDiffer) return undefined;
+  const next = best ?? namesOf(compared);
+  const others = members.filter((name) => !next.includes(name)).join(', ');
+  const doubt = best ? `${others} may lack changes of users or roles` : 'the members may have kept different leases';
+  // One more lineage would begin before these writes.
+  if (hasTakenWrites(underway)) return { message: doubt, failure: doubt, isHopeless: true };
+  const { before } = replacement;
+  const lineage = {
+    number: number + 1,
+    ...beginningAt(raisedAbove(revision, revision), [replacement.lineage], underway.now),
+    members: next,
+    origin: { aside: number, until: revision },
+    // At that revision the keys of the leases still exist, so they end once more.
+    ...pickRules({ ...replacement.lineage, sparesLeases: sparesLeases && !leasesDiffer }),
+  };
+  const ending = leasesDiffer ? `, and ends all leases ${SHORT_LEASES}` : '';
+  return recordStep(
+    underway,
+    {
+      ...(state.data === 'old' ? { step: 'Returning', failure: state.failure } : { step: 'Replacing' }),
+      lineage,
+      before,
+    },
+    `${doubt}: the cluster goes on with ${next.join(', ')}${ending}${others && ', and the others join'}`,
+  );
+}
+
+/**
+ * Members change users and roles although clients are kept out, and they end one after another. Returns those that are
+ * known to have all changes. Undefined if all may go on.
+ */
+function findBestUsers({ volumes, replacement }: Underway, compared: readonly ReplacedMember[]): string[] | undefined {
+  const { number, members = [], origin } = replacement.lineage!;
+  const begunWith = ({ name }: ReplacedMember) => volumes?.reports.get(name)?.begunWith;
+  const reporting = compared.filter((member) => begunWith(member)?.lineage === number);
   const most = reporting
     .map((member) => begunWith(member)!)
     .sort(compareBeginnings)
@@ -78,27 +117,5 @@ function compareUsers(underway: Underway, compared: readonly ReplacedMember[]): 
   // Without a report, there is nothing to choose by.
   if (best.length === members.length || reporting.length === 0) return undefined;
   // Members of a cluster that never had users cannot differ in them, and all else is the archive's.
-  if (origin?.archive && most!.authRevision <= 1) return undefined;
-  const others = members.filter((name) => !best.includes(name)).join(', ');
-  const lacking = `${others} may lack changes of users or roles`;
-  // One more lineage would begin before these writes.
-  if (hasTakenWrites(underway)) return { message: lacking, failure: lacking, isHopeless: true };
-  const { before } = replacement;
-  const lineage = {
-    number: number + 1,
-    ...beginningAt(raisedAbove(revision, revision), [replacement.lineage], underway.now),
-    members: best,
-    origin: { aside: number, until: revision },
-    // At that revision the keys of the leases still exist, so they end once more.
-    ...pickRules(replacement.lineage!),
-  };
-  return recordStep(
-    underway,
-    {
-      ...(state.data === 'old' ? { step: 'Returning', failure: state.failure } : { step: 'Replacing' }),
-      lineage,
-      before,
-    },
-    `${lacking}: the cluster goes on with ${best.join(', ')}, and the others join`,
-  );
+  return origin?.archive && most!.authRevision <= 1 ? undefined : best;
 }

@@ -46,7 +46,7 @@ export interface NewMember {
   readonly index?: number | undefined;
   /** Clients are kept out until the operator opens the cluster. No other alarm stays. */
   readonly isShut?: boolean;
-  /** See `revokeLeases`. Absent: no lease ends. */
+  /** For the first data of a cluster: see `revokeLeases`. Absent: no lease ends. */
   readonly leaseLimit?: number | undefined;
   /** Gets the number of keys that were deleted with their leases. */
   readonly onEnded?: (keys: number) => void;
@@ -77,8 +77,8 @@ export async function makeMember<T>(
     result = await fill(database);
     if (member.until !== undefined) await cutDatabase(database, member.until);
     const first = await changeMembers(database, cluster, member);
-    const endedKeys = member.leaseLimit === undefined ? 0 : await revokeLeases(database, first, member.leaseLimit);
-    member.onEnded?.(endedKeys);
+    const ended = member.leaseLimit === undefined ? {} : await revokeLeases(database, first, member.leaseLimit);
+    member.onEnded?.(ended.endedKeys ?? 0);
   } finally {
     await database.close();
   }

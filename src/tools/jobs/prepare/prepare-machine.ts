@@ -25,7 +25,7 @@ export interface EtcdFiles extends Required<Omit<DataFiles, 'make'>> {
   makeFromFolder(into: string, from: string, until: number, member: NewMember): Promise<string | undefined>;
   /** `env` names the store. */
   makeFromArchive(into: string, order: RestoreOrder, env: Env, log: Log): Promise<void>;
-  /** Ends the leases in the new data whose keys the restore changes. Absent where data have no leases. */
+  /** Ends the leases in the new data that the rules of their lineage name. Absent where data have no leases. */
   readonly endLeases?: typeof endChangedLeases;
   /** Makes all files in the folder durable. */
   sync(folder: string): Promise<void>;

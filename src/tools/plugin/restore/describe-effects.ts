@@ -1,9 +1,10 @@
 /** What the preview of a restore in place says that it will do. */
 import { type AnyCluster, isOwn, type RaftCluster } from '../../../api/cluster.ts';
 import {
-  chooseLeaseEnds,
+  chooseLeaseEndsInPlace,
   describeUsersRule,
   findUsersCause,
+  REGISTER_AGAIN,
   SHORT_LEASES,
 } from '../../../operator/resources/replacement/restore-rules.ts';
 import { counted } from '../../../operator/resources/words/units.ts';
@@ -31,16 +32,17 @@ export function describeEffects(
     ],
     ['Clients', 'wait for some seconds'],
     ...describeAffected(cluster),
-    ['Leases', own && describeLeases(own)],
+    ['Leases', own && `${describeLeases(own)}. ${REGISTER_AGAIN}`],
     ['Users', own && describeUsers(own, source.undoOf, wantsBackupUsers)],
     ['Undo', 'possible for 24 hours'],
   ];
 }
 
 function describeLeases(cluster: RaftCluster): string {
-  const { endsLeases, endsLeasesUpTo } = chooseLeaseEnds(cluster.spec);
+  const { endsLeases, endsLeasesUpTo, sparesLeases } = chooseLeaseEndsInPlace(cluster);
   if (endsLeases) return 'all end, and their keys go. So locks and elections start again';
   if (endsLeasesUpTo === undefined) return 'each one that loses or gains a key ends, and its keys go';
+  if (sparesLeases) return 'each one that has expired, or loses or gains a key, ends. Its keys go';
   return `those ${SHORT_LEASES} end, and so does each that loses or gains a key. Their keys go, so locks and elections start again`;
 }
 

@@ -3,7 +3,7 @@ import { expect, test } from '@jest/globals';
 import { chooseRules } from '../../../../src/operator/restores/in-place/choose-rules.ts';
 import { clusterOf } from '../../resources/objects.ts';
 
-const short = { endsLeasesUpTo: 600 };
+const short = { endsLeasesUpTo: 600, sparesLeases: true };
 const marks = { ...short, marksEndedLeases: true };
 const keeps = { keepsUsers: true };
 const undone = (more = {}, from = {}) => ({
@@ -17,7 +17,12 @@ test.each<[string, Record<string, unknown>, object, (string | undefined)?]>([
   ['endLeasesOnRestore: true', { spec: { endLeasesOnRestore: true } }, { endsLeases: true, ...keeps }],
   ['endLeasesOnRestore: false', { spec: { endLeasesOnRestore: false } }, keeps],
   ['restoreUsers', { restoreUsers: true }, marks, 'Asked'],
-  ['no member with data', { status: { quorumLoss: { allDataLost: true } } }, marks, 'NoData'],
+  [
+    'no member with data',
+    { status: { quorumLoss: { allDataLost: true } } },
+    { ...marks, sparesLeases: undefined },
+    'NoData',
+  ],
   ['an earlier cluster', { archive: { clusterId: 'old', ofEarlierCluster: true } }, short, 'CreatedAgain'],
   ['users that are off only now', { archive: { usersOn: true }, usersOn: false }, marks, 'OnlyThenOn'],
   ['users that are still on', { archive: { usersOn: true }, usersOn: true }, { ...marks, ...keeps }],

@@ -268,6 +268,40 @@ describe('members that began with', () => {
     expect(comparing([5, 5], 20)).toMatchObject({ next: 'Replacing', lineage: { members: ['c-0', 'c-1'] } }));
 });
 
+describe('members without users that have spared', () => {
+  const lineage = { ...restored, origin: { archive: { storeName: 's', key: 'k' } }, endsLeasesUpTo: 600 };
+  const comparing = (spared: readonly (string | undefined)[], member = runs) => {
+    const report = { freeBytes: 0, presentBytes: 0, aside: [], isOld: false };
+    const reports = new Map(spared.map((each, ordinal) => [names[ordinal]!, { ...report, spared: each }]));
+    const volumes = { reports, silent: names.slice(spared.length), isPending: false };
+    const recorded = { lineage: { ...lineage, sparesLeases: true } };
+    return planAfter('Comparing', { members: spared.map(() => member), volumes, seconds: 20, recorded });
+  };
+
+  test.each([
+    ['the same leases', ['a', 'a', 'a']],
+    ['no lease, as those of 0.11.0 do,', [undefined, undefined, undefined]],
+    ['no lease, while one is late,', [undefined, undefined]],
+  ])('%s let clients in', (_, spared) => expect(comparing(spared).next).toBe('Opening'));
+
+  test.each([
+    ['different leases', ['a', 'b', 'a']],
+    ['leases, while one reports none,', ['a', 'a', undefined]],
+    ['leases, while one is late,', ['a', 'a']],
+    ['none for lack of their old data, while one is late,', ['unknown', 'unknown']],
+  ])('%s begin one more lineage that ends all short leases', (_, spared) => {
+    const { next, lineage: further } = comparing(spared);
+    const origin = { aside: 2, until: restored.revision };
+    expect([next, further]).toMatchObject(['Replacing', { number: 3, members: names.slice(0, spared.length), origin }]);
+    expect(pickRules(further!)).toEqual({ endsLeasesUpTo: 600 });
+  });
+
+  test('different leases keep what a client has written after it disarmed the alarm', () => {
+    const written = { ...runs, status: { ...answer, isShut: false } };
+    expect(comparing(['a', 'b', 'a'], written)).toMatchObject({ next: 'Opening', compared: 0 });
+  });
+});
+
 test('the result counts the members that were compared', () =>
   expect(planAfter('Opening', { takesWrites: true, compared: 2 }).said.message).toMatch(
     /^2 of the 3 members .* The others join them/,
