@@ -21,7 +21,7 @@ const groups = {
   'reasons of events': `AddingMember AlarmEnded AlarmStands ArchiveLeft ArchiveProven ArchivesElsewhere ArchivesFound CertificateAuthority ChangesFound
     CertificatesRenewed Compacted CompactionCompleted CompactionReturned CompactionScheduled CompactionStarted Created DowngradeCancelled
     DowngradeEnabled EngineWarning EvenReplicas FactsNotWritten Formed GrowingDisk LeaderChanged LeaderMoved LettingClientsIn MarkIgnored
-    ManagedElsewhere MemberDefragmented MemberReturned MissedSchedule MovingLeader NodeSilent NoSnapshot NotScaled PromotingMember ProofAbandoned
+    ManagedElsewhere MemberDefragmented MemberReturned MissedSchedule MovingLeader NodeSilent NoSnapshot NotScaled PodStuck PromotingMember ProofAbandoned
     ProofFailed RecordsRewound RecoveryReturned RemovingMember RenewingDisk RenewingStatefulSet ReplacingMember RestoreCompleted Restored RestoreFailed
     RestoreMayNeedYou RestoreRejected RestoreReturned RestoreStarted RestoreTakesCopy RestoreVerified RootPasswordNotRecorded RootPasswordSet SnapshotCompleted
     SeedNotUsed SnapshotFound SnapshotRejected SnapshotReturned SnapshotScheduled SnapshotStarted StoreReady StoreUnavailable TakesWrites

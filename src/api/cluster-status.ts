@@ -30,8 +30,9 @@ const memberStatus = Type.Object(
     ),
     node: Type.Optional(text('The node of its pod.', 253)),
     nodeSilent: Type.Optional(
-      flag('Its pod was deleted, and that node has not confirmed it in time: the node is probably dead.'),
+      flag('Its deleted pod does not end, and Kubernetes has found that the node does not answer.'),
     ),
+    podStuck: Type.Optional(flag('Its deleted pod does not end. The node may be dead, or only slow.')),
     diverged: Type.Optional(
       flag('It has stopped, because it has writes that the others lack. It keeps its disk until you replace it.'),
     ),

@@ -66,7 +66,10 @@ export const replaceDisk = (cluster: AnyCluster, member: string): string =>
 export function listDeadNodeSteps(cluster: AnyCluster, members: readonly MemberStatus[]): Required<Step>[] {
   const nodes = [...new Set(members.map(({ node = '' }) => node))];
   const giveUpVolumes = (dead: string) => [
-    { words: `Only if volumes of ${dead} cannot move, as with local disks:`, command: `kubectl delete node ${dead}` },
+    {
+      words: `Only if ${dead} is off, and its volumes cannot move, as with local disks:`,
+      command: `kubectl delete node ${dead}`,
+    },
     ...members
       .filter(({ node = '' }) => node === dead)
       .map(({ name }) => ({
@@ -81,7 +84,7 @@ export function listDeadNodeSteps(cluster: AnyCluster, members: readonly MemberS
 export function describeDeadNode(cluster: AnyCluster, member: MemberStatus, time: string): string {
   const steps = formatSteps(...listDeadNodeSteps(cluster, [member]));
   const annotate = `${kubectlCommand('annotate', cluster.kind, namedAs(cluster))} --overwrite ${REPLACE}${member.name}=${time}`;
-  return `${member.name} is on a node that does not answer. ${steps}${keepsDisks(cluster) ? '' : `, or ${annotate}`}`;
+  return `${member.name}: ${member.message}. ${steps}${keepsDisks(cluster) ? '' : `, or ${annotate}`}`;
 }
 
 /** No member joins while another is down. So all of them are ordered at once, and only the last command waits. */

@@ -440,6 +440,7 @@ test('a cure that depends on a node stays below another trouble', () => {
 
 test.each([
   ['on a dead node', { nodeSilent: true }, 'kubectl taint node n2'],
+  ['whose pod does not end', { podStuck: true }, 'kubectl get node n2'],
   ['that no node fits', { obstacle: 'Unschedulable', message: 'Insufficient memory' }, 'kubectl describe pod c-2'],
   ['that has diverged', { diverged: true }, 'raftsman replace c -n default c-2'],
   ['that does not answer', { message: 'it does not answer' }, 'raftsman logs c'],

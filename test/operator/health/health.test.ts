@@ -116,7 +116,7 @@ const scenes: [state: string, summary: string | undefined, command: string | und
   ['Changing', 'Restoring', undefined, { conditions: since(0, ...restoring) }],
   ['Changing', 'Restoring', undefined, { conditions: since(4, ...restoring), members: moving }],
   ['Down', 'The restore is stuck: a volume of c-1 is attached to another node', 'get volumeattachments', { conditions: since(6, ...restoring), members: moving }],
-  ['Down', 'The restore is stuck: node n2 does not answer', 'get nodes n2', { sizeBytes: 5e9, conditions: since(1, ...restoring), members: [{ name: 'c-1', ready: false, node: 'n2', nodeSilent: true }] }],
+  ['Down', 'The restore is stuck: node n2 does not answer', 'get node n2', { sizeBytes: 5e9, conditions: since(1, ...restoring), members: [{ name: 'c-1', ready: false, node: 'n2', nodeSilent: true }] }],
   ['Changing', 'Restoring', undefined, { sizeBytes: 5e9, conditions: since(20, ...restoring), runs: [restore('Comparing', 20)] }],
   ['Changing', 'Scale up', undefined, { sizeBytes: 5e9, conditions: since(29, ...scales) }],
   ['Warning', 'It is stuck: scale up for over 30 minutes', logs, { sizeBytes: 5e9, conditions: since(31, ...scales) }],

@@ -35,7 +35,8 @@ const listSentences = (lines: readonly string[]) =>
 function findKnownCause({ status }: AnyCluster, { stores }: Surroundings): string | undefined {
   const conditions = status?.conditions;
   if (isTrue(conditions, 'Stalled')) return `it is stalled: ${findCondition(conditions, 'Stalled')?.reason}`;
-  if (status?.members?.some(({ nodeSilent, diverged }) => nodeSilent || diverged)) return 'a member has a known fault';
+  if (status?.members?.some((one) => one.nodeSilent || one.podStuck || one.diverged))
+    return 'a member has a known fault';
   const backups = findCondition(conditions, 'BackedUp')?.reason ?? '';
   const isOfBackups = isTrue(conditions, 'Ready') && /^Store/.test(backups);
   return isOfBackups ? `the backups say ${backups}, with ${stores.length} stores` : undefined;

@@ -149,6 +149,38 @@ export const harmlessDeeds = {
   },
 } satisfies Record<string, Deed>;
 
+/** The kubelets are overloaded during a restore, which must not give up for that. */
+export const slowKubelet: Deed = (scene, chance) => {
+  const { sets, story } = scene.world;
+  const machines = sets.pods().flatMap(({ metadata }) => sets.machineOf(metadata.name) ?? []);
+  const lateMs = chance.pick([40 * SECOND, machines.length === 1 ? 5 * MINUTE : 100 * SECOND]);
+  story.say(`>   by ${lateMs / SECOND} s`);
+  scene.orders.hasSlowKubelet = true;
+  for (const machine of machines) machine.lateMs = lateMs;
+  scene.endAfter(MINUTE, 'slowKubelet', () => {
+    for (const machine of machines) machine.lateMs = 0;
+  });
+  chance.pick([harmlessDeeds.moment, harmlessDeeds.archive])(scene, chance);
+};
+
+/** A restore waits for its store, and its author leaves. Clients write on, and the store is repaired much later. */
+export const leaveRestore: Deed = (scene, chance) => {
+  const { bucket, time } = scene.world;
+  const waitMs = chance.pick([12 * MINUTE, 16 * MINUTE]);
+  bucket.isAway = true;
+  scene.lastsUntil = Math.max(scene.lastsUntil, time.monotonic() + 3 * MINUTE + waitMs);
+  // This one fails, which makes the operator check the store.
+  harmlessDeeds.archive(scene, chance);
+  scene.endAfter(2 * MINUTE, 'the first try', () => {
+    harmlessDeeds.archive(scene, chance);
+    const [[order], { history }] = [scene.orders.all, scene.acknowledged];
+    scene.endAfter(waitMs, 'leaveRestore', () => {
+      order!.isLeft = bucket.isAway && scene.acknowledged.history.hash !== history.hash;
+      bucket.isAway = false;
+    });
+  });
+};
+
 /** These are a user's right too, but a restore may fail because of them. */
 export const disturbingDeeds = {
   compact,

@@ -19,6 +19,18 @@ describe('the operator in a simulated Kubernetes', () => {
     expect(reports.filter(({ reached }) => reached.includes('RaftCluster AutoRestored')).length).toBeGreaterThan(5);
   });
 
+  test('gives up no restore for a slow kubelet', async () => {
+    const reports = await runSeeds(1, 8, '--only', 'slowKubelet');
+    expectNoFailures(reports);
+    for (const { reached } of reports) expect(reached).toContain('RaftRestore Succeeded');
+  });
+
+  test('asks before a restore that has waited long for its store replaces what clients have written', async () => {
+    const reports = await runSeeds(1, 4, '--only', 'leaveRestore');
+    expectNoFailures(reports);
+    for (const { reached } of reports) expect(reached).toContain('RaftRestore NeedsAcknowledgement');
+  });
+
   test('gives each RaftClient exactly its rights, through restores, undos and recoveries', async () => {
     const deeds = 'createClient,changeClient,deleteClient,deleteClientSecret,allowClients,archive,undo,loseMajority';
     const reports = await runSeeds(1, 10, '--only', deeds);

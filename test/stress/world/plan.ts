@@ -7,8 +7,10 @@ import {
   diskDeeds,
   disturbingDeeds,
   harmlessDeeds,
+  leaveRestore,
   putBackDeeds,
   quotaDeeds,
+  slowKubelet,
 } from './deeds.ts';
 import { faults, losePatience } from './faults.ts';
 import { clientDeeds, userDeeds } from './raft-clients.ts';
@@ -25,6 +27,8 @@ export const deeds = {
   ...clientDeeds,
   ...userDeeds,
   losePatience,
+  slowKubelet,
+  leaveRestore,
   applyAgain,
   comeBack,
 };
@@ -88,6 +92,8 @@ export function planOf(seed: number, { only, also = [], without = [], engine }: 
     : [];
   // And one in ten, half of them with RaftClients. These archive their changes.
   const returns: DeedName[] = [0, 19].includes(seed % 20) ? ['comeBack', 'comeBack', 'editChanges'] : [];
+  // And one in twenty each.
+  const delays: DeedName[] = seed % 20 === 13 ? ['slowKubelet'] : seed % 20 === 1 ? ['leaveRestore'] : [];
   const kinds = (
     only ?? [
       restore,
@@ -100,6 +106,7 @@ export function planOf(seed: number, { only, also = [], without = [], engine }: 
       ...losses,
       ...clients,
       ...returns,
+      ...delays,
       ...also,
     ]
   ).filter((name) => !without.includes(name));

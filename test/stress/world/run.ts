@@ -74,11 +74,11 @@ async function perform(scene: Scene, { steps, lastMs }: Plan): Promise<void> {
     if (isAimed) await time.run(20 * SECOND, () => hasMoved);
     await time.run(isAimed ? waitMs % 1500 : waitMs);
     story.say(`> ${deed}`);
-    scene.orders.hasFault ||= !(deed in harmlessDeeds || deed in clientDeeds);
+    scene.orders.hasFault ||= !(deed in harmlessDeeds || deed in clientDeeds || deed === 'slowKubelet');
     deeds[deed](scene, new Chance(seed));
     if (scene.isAway) await time.run(10 * MINUTE, () => !scene.isAway);
   }
-  await time.run(lastMs);
+  await time.run(Math.max(lastMs, scene.lastsUntil - time.monotonic()));
 }
 
 /** Faults end, but a refused spec and a lost machine stay: to heal all would hide each step that waits for them. */

@@ -63,6 +63,8 @@ export class Scene {
   isAway = false;
   /** The objects of the namespace as they were before the first deed. */
   firstBackup: readonly Saved[] = [];
+  /** Faults do not end early before this time of the monotonic clock. */
+  lastsUntil = 0;
   /** What ends each fault, pause or hibernation that still lasts. */
   readonly #endings = new Set<() => void>();
   #names = 0;

@@ -7,7 +7,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "813"
+    raftsman.dev/extent: "814"
 spec:
   group: raftsman.dev
   names:
@@ -3562,7 +3562,10 @@ spec:
                         type: string
                         maxLength: 253
                       nodeSilent:
-                        description: "Its pod was deleted, and that node has not confirmed it in time: the node is probably dead."
+                        description: Its deleted pod does not end, and Kubernetes has found that the node does not answer.
+                        type: boolean
+                      podStuck:
+                        description: Its deleted pod does not end. The node may be dead, or only slow.
                         type: boolean
                       diverged:
                         description: It has stopped, because it has writes that the others lack. It keeps its disk until you replace it.

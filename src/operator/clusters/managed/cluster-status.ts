@@ -31,6 +31,7 @@ import { isCompared } from '../../resources/members/odd-members.ts';
 import { findDeletedClaim } from '../../resources/members/used-claims.ts';
 import { clusterNames } from '../../resources/names.ts';
 import { NAMESPACE_COPY } from '../../resources/pods/brought-back.ts';
+import { isOnSilentNode } from '../../resources/pods/dead-node.ts';
 import { withMarksCure } from '../../resources/pods/inheritance.ts';
 import { findOwn, podReady } from '../../resources/pods/pods.ts';
 import type { RefusedPods } from '../../resources/scheduling/refused-pods.ts';
@@ -194,7 +195,7 @@ function memberStatus(member: MemberObserved, input: StatusInput): MemberStatus 
   const { name, ready, status, message, pod, isDiverged, isClaimDeleted } = member;
   const { cluster, disks, refusedPods } = input.observed;
   const node = pod?.spec.nodeName;
-  const nodeSilent = node !== undefined && awaitsKubelet(pod!, input.now);
+  const isHeld = node !== undefined && awaitsKubelet(pod!, input.now);
   const hungSince = findHungSince(member, input);
   const obstacle = pod ? findObstacle(pod, refusedPods) : refusedPods?.[name] === undefined ? undefined : 'PodRefused';
   return {
@@ -207,9 +208,12 @@ function memberStatus(member: MemberObserved, input: StatusInput): MemberStatus 
     ...(obstacle && !ready && !isDiverged && { obstacle }),
     ...(node && { node }),
     ...(status?.room?.isDiskFull && { volumeFull: true }),
-    ...(nodeSilent && { nodeSilent, message: `its node ${node} does not answer` }),
+    ...(isHeld &&
+      (isOnSilentNode(pod!)
+        ? { nodeSilent: true, message: `its node ${node} does not answer` }
+        : { podStuck: true, message: `its pod does not end on node ${node}` })),
     ...(isDiverged && { diverged: true }),
-    ...(hungSince && !nodeSilent && { hungSince }),
+    ...(hungSince && !isHeld && { hungSince }),
     ...(isClaimDeleted && { claimDeletedTime: findDeletedClaim(disks, name)?.metadata.deletionTimestamp }),
   };
 }

@@ -10,6 +10,7 @@ import { knowsLeader, type MemberStatus } from '../../../engines/engine.ts';
 import type { EventInput } from '../../../kube/contract.ts';
 import { describeDeadNode } from '../../health/outage-cures.ts';
 import { isResting } from '../../resources/conditions/progress-reasons.ts';
+import { awaitsNode } from '../../resources/pods/dead-node.ts';
 import { MORE_HEAP } from '../../resources/pods/sizing.ts';
 import { describeFullVolumes, heapPercentOf, isHeapFull } from '../../resources/space/space.ts';
 import { listedMember } from '../../resources/words/units.ts';
@@ -254,12 +255,11 @@ function reportTroubles(
 /** Without a majority, no member can be replaced, and the loss has its own cure. */
 export function reportDeadNodes(cluster: RaftCluster, after: RaftClusterStatus, now: Date): EventInput[] {
   const before = isTrue(cluster.status?.conditions, 'Available') ? cluster.status?.members : [];
-  const wasKnown = (name: string) => before?.some((known) => known.name === name && known.nodeSilent);
+  const wasKnown = (name: string) => before?.some((known) => known.name === name && awaitsNode(known));
+  const describe = (member: ListedMember) => describeDeadNode({ ...cluster, status: after }, member, timestamp(now));
   return (isTrue(after.conditions, 'Available') ? (after.members ?? []) : [])
-    .filter(({ name, nodeSilent }) => nodeSilent && !wasKnown(name))
-    .map((member) =>
-      warning('NodeSilent', 'WatchMembers', describeDeadNode({ ...cluster, status: after }, member, timestamp(now))),
-    );
+    .filter((member) => awaitsNode(member) && !wasKnown(member.name))
+    .map((member) => warning(member.nodeSilent ? 'NodeSilent' : 'PodStuck', 'WatchMembers', describe(member)));
 }
 
 /** A sound first start waits a little for its store, which often comes in the same file. */

@@ -2,7 +2,7 @@
 
 import { type AnyCluster, isOwn, type QuorumLoss } from '../../../api/cluster.ts';
 import { findCondition } from '../../../api/conditions.ts';
-import { releaseNode } from '../../resources/pods/dead-node.ts';
+import { awaitsNode, releaseNode } from '../../resources/pods/dead-node.ts';
 import { kubectlCommand, namedAs, pluginCommand } from '../cluster-state.ts';
 import type { Finding } from '../finding.ts';
 import { describeDivergedLoss, lastMoment, lastMomentElsewhere, nameDiverged, recovery } from '../outage-cures.ts';
@@ -98,8 +98,9 @@ export const onlyMemberDown = defineTrouble({
     const { members: [member] = [], lastSnapshot } = cluster.status ?? {};
     const restore = lastMomentElsewhere(cluster).command;
     const recover = recovery(cluster).command;
+    const node = member && awaitsNode(member) && member.node;
     const steps = [
-      member?.nodeSilent ? releaseNode(member.node ?? '') : { command },
+      node ? releaseNode(node) : { command },
       lastSnapshot && {
         words: 'If its disk cannot come back, restore the backup into a new cluster:',
         command: restore,
@@ -110,10 +111,7 @@ export const onlyMemberDown = defineTrouble({
       },
     ].filter((step) => !!step);
     const why = `${message}; it has not answered${since ? ` since ${since}` : ''}. Bring it back${lastSnapshot ? '' : '. The cluster has no good snapshot'}`;
-    const next = member?.nodeSilent
-      ? kubectlCommand('describe', 'Pod', { ...namedAs(cluster), name: member.name })
-      : command;
-    return { title: 'Its only member is down', message: why, command: next, steps };
+    return { title: 'Its only member is down', message: why, command, steps };
   },
 });
 

@@ -3,7 +3,7 @@
 import { type AnyCluster, isExternal, type MemberStatus } from '../../../api/cluster.ts';
 import { findCondition, isTrue } from '../../../api/conditions.ts';
 import { allowTimeFor } from '../../../base/time-for-data.ts';
-import { isAttachedElsewhere } from '../../resources/pods/dead-node.ts';
+import { awaitsNode, isAttachedElsewhere } from '../../resources/pods/dead-node.ts';
 import { namedAs, pluginCommand } from '../cluster-state.ts';
 import type { Cause, Trouble } from '../finding.ts';
 import { findCrowdedNode } from '../majority.ts';
@@ -24,10 +24,10 @@ export const restoreStuck = defineTrouble({
   find(cluster: AnyCluster, { message, command }: Absence, obstacle: Obstacle, patience: Patience) {
     const { operation, conditions, members = [], sizeBytes } = cluster.status ?? {};
     const stuck = { message, command, about: operation?.holder };
-    const silent = members.find(({ nodeSilent }) => nodeSilent);
+    const silent = members.find(awaitsNode);
     // Members often swap their nodes in a restore. Only the wait for a volume on a dead node does not end by itself.
     const isMoving = !silent && isAttachedElsewhere(members.find((member) => member.obstacle)?.message);
-    const cause = silent ? `Node ${silent.node} does not answer` : obstacle?.title;
+    const cause = silent ? nameNodeTrouble([silent]) : obstacle?.title;
     if (cause && !isMoving && hasLasted(cluster, patience))
       return { ...stuck, title: `The restore is stuck: ${cause.toLowerCase()}` };
     const available = findCondition(conditions, 'Available');
@@ -93,16 +93,11 @@ export const membersNotServing = defineTrouble({
     follows: listExplaining(cluster, obstacle?.hasCure),
   }),
   findDeadNodes(cluster: AnyCluster) {
-    const members = cluster.status?.members?.filter(({ nodeSilent }) => nodeSilent) ?? [];
+    const members = cluster.status?.members?.filter(awaitsNode) ?? [];
     if (members.length === 0 || !isTrue(cluster.status?.conditions, 'Available')) return undefined;
-    const nodes = [...new Set(members.map(({ node }) => node))];
-    const [title, end] =
-      nodes.length === 1
-        ? [`Node ${nodes[0]} does not answer`, 'the node comes']
-        : [`Nodes ${nodes.join(', ')} do not answer`, 'the nodes come'];
     return {
-      title,
-      message: `The cluster serves without ${members.map(({ name }) => name).join(', ')}. If ${end} back, you need to do nothing.`,
+      title: nameNodeTrouble(members),
+      message: `The cluster serves without ${members.map(({ name }) => name).join(', ')}.`,
       // The taint must not appear without its words: on a node that still runs, it can damage the volumes.
       command: pluginCommand('status', namedAs(cluster)),
       steps: listDeadNodeSteps(cluster, members),
@@ -123,6 +118,13 @@ export const membersNotServing = defineTrouble({
     };
   },
 });
+
+/** Only Kubernetes' mark on a pod calls a node dead. */
+function nameNodeTrouble(members: readonly MemberStatus[]): string {
+  const nodes = [...new Set(members.flatMap(({ node, nodeSilent }) => (nodeSilent && node) || []))];
+  if (nodes.length === 0) return `The pod of ${members[0]!.name} does not end`;
+  return nodes.length === 1 ? `Node ${nodes[0]} does not answer` : `Nodes ${nodes.join(', ')} do not answer`;
+}
 
 /** A stalled update tells why its member does not serve. It does not tell a cure such as a new disk. */
 function listExplaining({ status }: AnyCluster, hasCure = false): Cause[] {

@@ -2,7 +2,7 @@
 
 import { type AnyCluster, isExternal, type MemberStatus } from '../../../api/cluster.ts';
 import { findCondition, isTrue } from '../../../api/conditions.ts';
-import { isAttachedElsewhere, releaseVolumeSteps } from '../../resources/pods/dead-node.ts';
+import { awaitsNode, isAttachedElsewhere, releaseVolumeSteps } from '../../resources/pods/dead-node.ts';
 import { kubectlCommand, namedAs, pluginCommand } from '../cluster-state.ts';
 import type { Trouble } from '../finding.ts';
 import { keepsDisks, replaceDisk } from '../outage-cures.ts';
@@ -79,8 +79,8 @@ export function describeAbsent(members: readonly MemberStatus[] = []): string {
  */
 export function chooseWhereToLook(cluster: AnyCluster): string {
   const { members = [], conditions } = cluster.status ?? {};
-  const nodes = new Set(members.flatMap(({ node, nodeSilent }) => (nodeSilent && node) || []));
-  if (nodes.size > 0) return `kubectl get nodes ${[...nodes].join(' ')}`;
+  const nodes = new Set(members.filter(awaitsNode).map(({ node }) => node));
+  if (nodes.size > 0) return `kubectl get node ${[...nodes].join(' ')}`;
   const isInStatus = isExternal(cluster) || isTrue(conditions, 'Stalled') || members.some(({ diverged }) => diverged);
   return isInStatus
     ? kubectlCommand('describe', cluster.kind, namedAs(cluster))

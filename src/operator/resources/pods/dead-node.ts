@@ -1,4 +1,5 @@
-/** What a pod shows of a node that has died, and the cure. */
+/** What a pod shows of a node that has died, and the cure. The operator may not read Nodes. */
+import type { MemberStatus } from '../../../api/cluster.ts';
 import type { Pod } from '../../../kube/kinds.ts';
 import type { Live } from '../../../kube/objects.ts';
 
@@ -7,6 +8,9 @@ export function isOnSilentNode({ status }: Live<Pod>): boolean {
   const says = (type: string) => status?.conditions?.find((condition) => condition.type === type)?.status;
   return says('Ready') === 'False' && says('ContainersReady') === 'True';
 }
+
+/** Its node is dead or slow. Both have one cure, which begins with a look at the Node. */
+export const awaitsNode = ({ nodeSilent, podStuck }: MemberStatus): boolean => (nodeSilent || podStuck) === true;
 
 /** Whether these are Kubernetes' words for a volume that serves one node at a time, and has not left another one. */
 export const isAttachedElsewhere = (words = ''): boolean =>
@@ -17,7 +21,7 @@ export const isAttachedElsewhere = (words = ''): boolean =>
  * only its pods, and Kubernetes would wait six more minutes before it detaches the volumes.
  */
 export const releaseNode = (node: string) => ({
-  words: `If node ${node} stays down, switch it off. Then taint it. Remove the taint once its pods have moved and the node is repaired:`,
+  words: `If "kubectl get node ${node}" shows Ready, wait. Only if it stays NotReady, switch it off. Then taint it. Remove the taint once its pods have moved and the node is repaired:`,
   command: `kubectl taint node ${node} node.kubernetes.io/out-of-service=nodeshutdown:NoExecute --overwrite`,
 });
 

@@ -1,26 +1,38 @@
 /** Which of the members that begin a lineage count now, and which will not come. */
+import { MINUTE_MS } from '../../../base/time-units.ts';
 import { formatSteps, releaseNode } from '../../resources/pods/dead-node.ts';
 import type { ReplacedMember } from '../replacement/replaced-members.ts';
 import type { Underway } from './replacement-steps.ts';
+
+/** An overloaded kubelet gets this long. */
+const SLOW_NODE_MS = 2 * MINUTE_MS;
+
+/** A single member is waited for until the step's deadline, since its way back needs the same kubelet. */
+export const isGivenUp = ({ isSilent, overdue }: ReplacedMember, names: readonly string[]): boolean =>
+  isSilent || (names.length > 1 && (overdue?.ms ?? 0) >= SLOW_NODE_MS);
 
 /** A hash is asked for only once, so it does not show that its member still runs. */
 export const hasReportedData = ({ status, data }: ReplacedMember): boolean =>
   status !== undefined && data?.hash !== undefined;
 
-/** The names of those that crash, are on a dead node, or still need an archive that is on one. */
+/** The names of those that crash, are given up, or still need an archive that is on a dead node. */
 export function listHopeless({ replaced, replacement: { lineage }, serverWait }: Underway): string[] {
-  return (lineage?.members ?? []).filter((name) => {
+  return (lineage?.members ?? []).filter((name, _, names) => {
     const member = replaced?.members.find((member) => member.name === name);
     const hasBegun = member?.lineage === lineage?.number;
     if (hasBegun && member && hasReportedData(member)) return false;
     const lacksArchive = serverWait?.silentNode !== undefined && !(hasBegun && (member?.isPrepared || member?.status));
-    return member?.isSilent || (hasBegun && member?.hasCrashed) || lacksArchive;
+    return (member && isGivenUp(member, names)) || (hasBegun && member?.hasCrashed) || lacksArchive;
   });
 }
 
-/** Continues a sentence about members that are missing. Undefined unless one is on a dead node. */
+/** Continues a sentence about members that are missing. Undefined unless one is on a node that is dead or slow. */
 export function describeSilence({ replaced, replacement: { lineage } }: Underway): string | undefined {
-  const { name, node } =
-    replaced?.members.find((member) => member.isSilent && lineage?.members?.includes(member.name)) ?? {};
-  return node && `: ${name} is on node ${node}, which does not answer. ${formatSteps(releaseNode(node))}`;
+  const members = replaced?.members.filter(({ name }) => lineage?.members?.includes(name) ?? true) ?? [];
+  const { name, node, isSilent, overdue } =
+    members.find((member) => member.isSilent) ?? members.find((member) => member.overdue) ?? {};
+  const cause = isSilent
+    ? `${name} is on node ${node}, which does not answer`
+    : `the pod of ${name} does not ${overdue?.what} on node ${node}`;
+  return node && `: ${cause}. ${formatSteps(releaseNode(node))}`;
 }

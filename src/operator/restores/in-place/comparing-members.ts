@@ -17,7 +17,7 @@ export function compareMembers(underway: Underway): RestorePlan | Pending {
   const possible = size - listHopeless(underway).length;
   const silence = describeSilence(underway);
   const waiting = {
-    message: 'the data of the members are compared',
+    message: `the data of the members are compared${silence ?? ''}`,
     failure: `the members did not tell what data they have${silence ?? ''}`,
   };
   // An operator that has just begun knows no hash yet.

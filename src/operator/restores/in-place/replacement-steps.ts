@@ -15,6 +15,7 @@ import { beginningAt, countOwnRevisions, type ReplacedMember } from '../replacem
 import type { RestoreFacts } from '../restore-status.ts';
 import { planProgress } from '../restore-status.ts';
 import type { RestorePlan } from '../restore-types.ts';
+import { isGivenUp } from './absent-members.ts';
 import { chooseRules } from './choose-rules.ts';
 import type { Goal } from './goal.ts';
 /** A restore that has begun. */
@@ -121,11 +122,13 @@ export function rollBack(underway: Underway, failure: string): RestorePlan {
 }
 
 /**
- * The way back waits for no member on a dead node. A write of a client that has ended the alarm is on a majority of
+ * The way back waits for no member that is given up. A write of a client that has ended the alarm is on a majority of
  * all, so the others must be enough that each majority of them has one of those members.
  */
 function withoutSilent({ replaced }: Underway, all: readonly string[]): string[] {
-  const others = all.filter((name) => !replaced?.members.some((member) => member.name === name && member.isSilent));
+  const others = all.filter(
+    (name) => !replaced?.members.some((member) => member.name === name && isGivenUp(member, all)),
+  );
   return others.length > 0 && quorumOf(others.length) + quorumOf(all.length) > all.length ? others : [...all];
 }
 

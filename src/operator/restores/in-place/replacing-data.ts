@@ -284,7 +284,7 @@ function awaitOldData(underway: Underway): RestorePlan | Pending {
     );
   const why = describeObstacle(members);
   return {
-    message: `the members start with ${describeData(underway)} as they left them${why}`,
+    message: `the members start with ${describeData(underway)} as they left them${describeSilence(underway) ?? why}`,
     failure: `no majority of its members runs${why}`,
     isHopeless: hadNoData(underway.replacement) && members.length > 0,
   };

@@ -60,8 +60,10 @@ export interface ReplacedMember {
   /** It has failed at its start, and again at the next. */
   readonly hasCrashed?: boolean;
   readonly node?: string | undefined;
-  /** It does not answer, and its node seems to be dead. */
+  /** It does not answer, and Kubernetes has found that its node does not either. */
   readonly isSilent?: boolean;
+  /** What its pod should have done long ago, and how long ago. Its node may be dead, or only slow. */
+  readonly overdue?: { readonly what: 'end' | 'answer'; readonly ms: number } | undefined;
   /** Its init containers have ended, so it needs the store no more. */
   readonly isPrepared?: boolean;
   /** How many keys it deleted with their leases when it began. Absent until it has told that. */
@@ -244,7 +246,8 @@ export function replacedMembers(deps: Dependencies, wake: (key: Key) => void): R
           const silentMs = answer?.value && answer.failingSince !== undefined ? monotonic - answer.failingSince : 0;
           return {
             ...describePod(pod),
-            isSilent: !isAnswering && isOnDeadNode(pod, isReaching ? silentMs : 0, now),
+            isSilent: !isAnswering && isOnSilentNode(pod),
+            overdue: findOverdue(pod, isReaching ? silentMs : 0, now),
             endedKeys: endedKeys.answer(key, name)?.value,
             ...(isAnswering && { status: answer.value }),
             ...describeData(hashes.answer(key, name), fingerprints.answer(key, name)?.value),
@@ -286,13 +289,13 @@ function describeData(hash: PollAnswer<number> | undefined, content: string | un
 }
 
 /**
- * Kubernetes marks only pods that were ready, and members are not while clients are kept out. So a kubelet that does
- * not remove a pod tells too, and so does one that still reports a member as running long after its last answer.
+ * Kubernetes marks only pods that were ready, and members are not while clients are kept out. So a dead node often
+ * looks like a slow one: its kubelet does not remove a pod, or reports a member as running long after its last answer.
  */
-function isOnDeadNode(pod: Live<Pod>, silentMs: number, now: Date): boolean {
+function findOverdue(pod: Live<Pod>, silentMs: number, now: Date): ReplacedMember['overdue'] {
+  if (awaitsKubelet(pod, now)) return { what: 'end', ms: now.getTime() - Date.parse(pod.metadata.deletionTimestamp!) };
   const { restartCount = 0, state } = findOwn(pod.status?.containerStatuses) ?? {};
-  const seemsToRun = restartCount === 0 && state?.running !== undefined;
-  return isOnSilentNode(pod) || awaitsKubelet(pod, now) || (seemsToRun && silentMs >= SILENT_MS);
+  return restartCount === 0 && state?.running && silentMs >= SILENT_MS ? { what: 'answer', ms: silentMs } : undefined;
 }
 
 /** An etcd's init container has left the number in its last message. */

@@ -219,7 +219,7 @@ describe('a cluster that goes on with one member after a RaftRecovery', () => {
     expect(progressOf(both)).toMatchObject({
       reason: 'PodEnding',
       message:
-        'c-1 joins once its old pod on node "node-1" has ended. If node node-1 stays down, switch it off. Then taint it. Remove the taint once its pods have moved and the node is repaired: kubectl taint node node-1 node.kubernetes.io/out-of-service=nodeshutdown:NoExecute --overwrite',
+        'c-1 joins once its old pod on node "node-1" has ended. If "kubectl get node node-1" shows Ready, wait. Only if it stays NotReady, switch it off. Then taint it. Remove the taint once its pods have moved and the node is repaired: kubectl taint node node-1 node.kubernetes.io/out-of-service=nodeshutdown:NoExecute --overwrite',
     });
   });
 

@@ -131,7 +131,8 @@ describe.each(situations)('%s', (situation) => {
       ...seen.alerts,
       ...problems.map(({ command = '' }) => command),
     ];
-    const allowed = [...cure, `raftsman status ${name} -n ${namespace}`, ...forKubectlAlone];
+    const checks = seen.status.flatMap((line) => line.match(/(?<="kubectl )get node \S+"/) ?? []);
+    const allowed = [...cure, ...checks, `raftsman status ${name} -n ${namespace}`, ...forKubectlAlone];
     const advised = texts.flatMap((text) => text.split('kubectl ').slice(1));
     expect(advised.filter((one) => !allowed.some((start) => one.startsWith(start)))).toEqual([]);
     expect(texts.filter((text) => /restore a (snapshot|backup)|start empty/i.test(text))).toEqual([]);

@@ -34,6 +34,7 @@ test.each<[Accident, RegExp, string[]]>([
   ['two-dead-nodes-of-five', /Nodes node-\d, node-\d do not answer/, ['taint node', 'delete node', 'replace c']],
   ['only-disk-lost', /All disks are lost/, ['restore c -n default last moment']],
   ['only-node-dead', /its node node-0 does not answer/, ['taint node node-0', 'last moment --into restored']],
+  ['slow-node', /The pod of c-1 does not end/, ['"kubectl get node node-1" shows Ready, wait', 'stays NotReady']],
   ['held-pod', /its pod is being deleted/, ['logs c']],
 ])('after %s, status says %s, and the events give no other cure', (accident, cause, cures) => {
   const { sight } = sights[accident];

@@ -25,6 +25,11 @@ function holdPod({ api }: World, member: string): void {
   api.delete(pods, member);
 }
 
+function slowDown({ api, sets }: World, member: string): void {
+  sets.machineOf(member)!.lateMs = 9 * MINUTE;
+  api.delete(pods, member);
+}
+
 /** The size of the cluster, what happens, and to which members. */
 const accidents = {
   'dead-node': [3, switchOff, 'c-1'],
@@ -34,6 +39,7 @@ const accidents = {
   'two-dead-nodes-of-five': [5, switchOff, 'c-1', 'c-3'],
   'only-disk-lost': [1, loseDisk, 'c-0'],
   'only-node-dead': [1, switchOff, 'c-0'],
+  'slow-node': [3, slowDown, 'c-1'],
   'held-pod': [3, holdPod, 'c-1'],
 } as const;
 
@@ -59,7 +65,7 @@ async function lookAfter(name: Accident) {
     events: [...apiLink.events],
   };
   // After a recovery, the dead nodes get advice of their own. The world has room for only one cluster.
-  for (let round = 0; round < 2 && name !== 'only-node-dead'; round++) {
+  for (let round = 0; round < 2 && name !== 'only-node-dead' && name !== 'slow-node'; round++) {
     const warnings = apiLink.events
       .splice(0)
       .filter(({ type, regarding }) => type === 'Warning' && regarding?.kind === raftCluster.kind);

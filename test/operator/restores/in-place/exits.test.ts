@@ -152,6 +152,35 @@ describe('a dead node', () => {
     }));
 });
 
+describe.each(['end', 'answer'] as const)('a pod that does not %s, without a mark of Kubernetes,', (what) => {
+  const slow = (seconds: number) => ({ node: 'n2', overdue: { what, ms: seconds * 1000 } });
+  const words = expect.stringMatching(
+    `the pod of c-\\d does not ${what} on node n2. If "kubectl get node n2" shows Ready, wait. Only if it stays NotReady`,
+  );
+
+  test.each(['Replacing', 'Comparing', 'Reviving'] as const)('is named in %s, and waited for', (step) =>
+    expect(planAfter(step, { seconds: 119, members: [{}, slow(119), slow(119)] })).toMatchObject({
+      next: step,
+      said: { message: words },
+    }),
+  );
+
+  test('is given up after two minutes', () =>
+    expect(planAfter('Replacing', { seconds: 120, members: [runs, crashes, slow(120)] })).toMatchObject({
+      next: 'Returning',
+      failure: words,
+      lineage: { members: ['c-0', 'c-1'] },
+    }));
+
+  test.each([
+    [599, 'Replacing'],
+    [600, 'Returning'],
+  ])('leads a single member after %i seconds to %s', (seconds, next) => {
+    const recorded = { lineage: { ...restored, members: ['c-0'] } };
+    expect(planAfter('Replacing', { seconds, recorded, members: [slow(seconds)] }).next).toBe(next);
+  });
+});
+
 test('the way back of a failed restore ends no lease, and takes no other users', () => {
   const recorded = { lineage: { ...restored, endsLeasesUpTo: 600, marksEndedLeases: true, keepsUsers: true } };
   const { lineage } = planAfter('Replacing', { recorded, members: [runs, crashes, crashes] });

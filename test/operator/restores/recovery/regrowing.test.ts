@@ -74,7 +74,8 @@ test('a pod that is left on a dead node has not come back, whatever it said afte
 });
 
 test('while a pod is left on a dead node, the recovery says what to do about that node', () => {
-  const cure = 'If node node-0 stays down, switch it off. Then taint it';
+  const cure =
+    'If "kubectl get node node-0" shows Ready, wait. Only if it stays NotReady, switch it off. Then taint it';
   const conditions = [condition('Ready', 'False', 'MembersDown'), condition('Progressing', 'False', 'PodEnding', cure)];
   const cluster = clusterOf('c', {}, { ...formedStatus, conditions });
   const [action] = planRecovery({ recovery, cluster, pods: [], answers: new Map() }, now).actions;

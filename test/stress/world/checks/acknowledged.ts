@@ -143,7 +143,8 @@ export class Acknowledged {
     const all = [...this.#atRevision];
     const later = all.findIndex(([, { since }]) => since > time);
     const until = (later < 0 ? all : all.slice(0, later + Number(isFirst(all[later]![0])))).map(([, seen]) => seen);
-    const first = this.#orders.hasFault ? 0 : until.findLastIndex(({ since }) => since <= time - EARLIER_MS);
+    const wasBlind = this.#orders.hasFault || this.#orders.hasSlowKubelet;
+    const first = wasBlind ? 0 : until.findLastIndex(({ since }) => since <= time - EARLIER_MS);
     return until.slice(Math.max(0, first)).map(({ history }) => history);
   }
 }

@@ -16,6 +16,8 @@ export interface Order {
   /** How many events had changed the history when its author created it. */
   readonly eventsBefore: number;
   readonly createdAt: number;
+  /** It has waited over ten minutes for a repair, and clients have written meanwhile. */
+  isLeft?: boolean;
   /** Clients were kept out for it. */
   hasBegun?: boolean;
   /** The UID of the cluster that existed then. */
@@ -43,6 +45,8 @@ export class Orders {
   readonly all: Order[] = [];
   /** Something has happened that may make a restore fail. */
   hasFault = false;
+  /** A restore may have kept the operator from noting revisions for long. */
+  hasSlowKubelet = false;
   readonly #events: HistoryEvent[] = [];
   readonly #world: World;
 
@@ -86,6 +90,7 @@ export class Orders {
     // No write covers two objects, so a status can arrive just after the cluster's deletion. The restore must then keep
     // off the next one.
     if (order.beganOn === undefined || spec.acknowledge !== undefined) return;
+    if (order.isLeft) story.fail('other-history', 'after a long wait', metadata.name);
     // The author of an undo expects the restore that it undoes, and wants the data that this one found.
     const undone = undoOf === undefined ? -1 : this.#events.findLastIndex(({ restore }) => restore === undoOf);
     // Kubernetes records whole seconds. And clients have the data of a restore a moment before its status says so.

@@ -97,8 +97,12 @@ export class Kubelets {
     this.#silences.set(machine, silence);
     const there = () => this.#sets.pods().filter(({ spec }) => spec.nodeName === machine.name);
     silence.after(NOT_READY_MS, () => {
-      for (const pod of there())
-        this.#api.setStatus(wholePods, pod, { ...pod.status, conditions: [{ type: 'Ready', status: 'False' }] });
+      for (const pod of there()) {
+        const conditions = pod.status?.conditions?.map((old) =>
+          old.type === 'Ready' ? { ...old, status: 'False' } : old,
+        );
+        this.#api.setStatus(wholePods, pod, { ...pod.status, conditions });
+      }
     });
     silence.after(NOT_READY_MS + EVICTED_MS, () => {
       for (const { metadata } of there()) this.#api.delete(wholePods, metadata.name);
@@ -129,6 +133,7 @@ export class Kubelets {
     const runs = sandbox.life && sandbox.statuses.get(main!.name)?.state?.running;
     const kubelet = new Life(this.#ground.time);
     sandbox.isEnding = true;
+    if (machine.lateMs > 0) await kubelet.pass(machine.lateMs);
     await kubelet.pass(
       (runs ? (main?.lifecycle?.preStop?.sleep?.seconds ?? 0) * SECOND : 0) + this.#ground.between(10, 60),
     );
@@ -227,7 +232,7 @@ export class Kubelets {
       phase: isInitialized ? 'Running' : 'Pending',
       podIP: ip,
       startTime,
-      conditions: [{ type: 'Ready', status: ready ? 'True' : 'False' }],
+      conditions: ['Ready', 'ContainersReady'].map((type) => ({ type, status: ready ? 'True' : 'False' })),
       initContainerStatuses,
       containerStatuses: pod.spec.containers.map(({ name }) => ({ ...statuses.get(name), ready })),
     });

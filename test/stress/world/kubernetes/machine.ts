@@ -14,6 +14,8 @@ export class Machine {
   killsAfter: number | undefined;
   /** How much longer a pod takes to start, as when an image is pulled. */
   slowMs = 0;
+  /** How late its kubelet begins to stop a pod. The node stays `Ready`. */
+  lateMs = 0;
 
   constructor(name: string, capacityBytes: number) {
     this.name = name;

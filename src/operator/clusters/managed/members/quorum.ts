@@ -126,7 +126,7 @@ export function judgeQuorum(members: readonly MemberObserved[]): QuorumEvidence 
  */
 const GRACE_MS = 30_000;
 
-/** Whether a pod exists for longer than it was given: its node does not answer. */
+/** Whether a pod exists for longer than it was given, as on a node that is dead or slow. */
 export function isStuck({ metadata: { deletionTimestamp } }: Live<Pod>, now: Date): boolean {
   return deletionTimestamp !== undefined && now.getTime() - Date.parse(deletionTimestamp) > GRACE_MS;
 }
