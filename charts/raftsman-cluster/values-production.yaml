@@ -5,7 +5,6 @@ cluster:
   replicas: 3
   # For upstream etcd, install with {type: Etcd, etcd: {users: {enabled: true}}}.
   engine: {embedded: {users: {enabled: true}}}
-  # Once the cluster has a backup, add whenEmpty: Wait.
   autoRestore: {mode: Automatic}
   storage: {size: 16Gi}
   podTemplate:

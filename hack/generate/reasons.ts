@@ -111,7 +111,7 @@ export const reasons: Vocabulary['reasons'] = {
     ArchiveUnreadable:
       "The Job that gives members their archive does not find it on the store's volume. Correct the key, or put the file there. The operator tries again every two minutes.",
     LookingForBackup:
-      'A new cluster waits two seconds for its policies, and Jobs [look for backups](../recover/rebuild.md) in its stores. Wait.',
+      'A new cluster waits two seconds for its policies, and Jobs [look for backups](../recover/rebuild.md) in the stores of its namespace. Wait.',
     StoreNotListed:
       'A store of the cluster has not told whether it has a backup, so no member starts. The message says why.',
     StoreNotQuiet:
@@ -126,7 +126,7 @@ export const reasons: Vocabulary['reasons'] = {
     BackupChosen:
       '`spec.autoRestore` has chosen the data. The message names their store, and any store for copies that gave no answer.',
     NoBackupFound:
-      '`spec.autoRestore.whenEmpty` is `Wait`, and no store has a backup. Check the name, the bucket and the prefix.',
+      'No store has a backup, but `whenEmpty: Wait` or the seed of the CA shows an earlier cluster. Check the name, the bucket and the prefix.',
     AutoRestoring: 'A RaftRestore verifies the data that the members will start with. Wait.',
     RestoreEnded:
       'The RaftRestore for the first data has failed, or was deleted. [Choose the data](../recover/rebuild.md#choosing-the-data).',

@@ -6,7 +6,7 @@ import { clientList } from './client.ts';
 import { defaultCompactionStatus } from './compaction.ts';
 import { comparison } from './comparison.ts';
 import { conditions } from './conditions.ts';
-import { firstStart } from './first-start.ts';
+import { firstStart, MAX_SEARCHED_STORES } from './first-start.ts';
 import { choice, count, flag, integer, listOf, memberName, nameOf, text, time, withUnit } from './schema.ts';
 
 const memberStatus = Type.Object(
@@ -258,6 +258,12 @@ export const MAX_PAST_RESTORES = 32;
 const autoRestore = Type.Object(
   {
     askedTime: Type.Optional(time('The time when the status first asked you to choose the data.')),
+    offeredStores: Type.Optional(
+      listOf(nameOf('The name of a RaftSnapshotStore.'), {
+        description: 'Stores that no policy names, and that had a backup when the status asked you.',
+        maxItems: MAX_SEARCHED_STORES,
+      }),
+    ),
     restoreName: Type.Optional(
       nameOf('The last RaftRestore for the first data. Once it is set, the operator creates none.'),
     ),

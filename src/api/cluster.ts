@@ -154,7 +154,7 @@ const bootstrap = Type.Object(
 const autoRestore = Type.Object(
   {
     storeName: nameOf(
-      'The RaftSnapshotStore in which the operator looks for backups with the name of this cluster. It also looks in the stores in which its policies keep snapshots or copies.',
+      'The RaftSnapshotStore in which the operator looks for backups with the name of this cluster. It also looks in the stores in which its policies keep snapshots or copies. It only offers a backup from another store of the namespace.',
     ),
     mode: choice(
       ['Automatic', 'Confirm'],
@@ -164,13 +164,13 @@ const autoRestore = Type.Object(
     whenEmpty: Type.Optional(
       choice(
         ['Start', 'Wait'],
-        'What happens if no store has a backup. Start starts the cluster empty. With Wait, no member starts: set it once the cluster has a backup. Default: Start.',
+        'What happens if no store has a backup. Start starts the cluster empty, unless the seed of the CA shows an earlier cluster. With Wait, no member starts. Default: Start.',
       ),
     ),
   },
   {
     description:
-      'The store that gives this cluster its data back when it is created again without disks. It has no effect on a cluster that has started, or that has spec.bootstrap. Default: if the stores of its policies have backups of it, a new cluster waits until you restore one, or set the annotation raftsman.dev/accept-loss=all.',
+      'The store that gives this cluster its data back when it is created again without disks. It has no effect on a cluster that has started, or that has spec.bootstrap. Default: if a store of its namespace has backups of it, a new cluster waits until you restore one, or accept their loss.',
   },
 );
 

@@ -220,11 +220,11 @@ export const raftSnapshot: KindDefinition<RaftSnapshot> = {
       'Verified',
       'Whether the archive was verified successfully after it was taken. Unknown: the verification is not finished.',
     ),
-    condition(
-      'Stored',
-      'reason',
+    column(
       'Problem',
-      'Set if the archive is missing, cold or of a wrong size, or if its store refuses to tell.',
+      'string',
+      '.status.conditions[?(@.status=="False")].reason',
+      'Why it has failed, or why its archive is of no use, as when it is missing, cold or without its encryption key.',
     ),
     column('Copy-Of', 'string', '.spec.copyOf', 'The RaftSnapshot that this one is a copy of.', 1),
     column('Kept-For', 'string', '.status.keptFor', "The fields of its policy's retention that keep it.", 1),

@@ -529,6 +529,15 @@ export const restoreStatus = Type.Object(
     replacement: Type.Optional(replacement),
     backupUsers: Type.Optional(backupUsers),
     endedKeys: Type.Optional(count('The number of keys that were deleted, because the restore ended their leases.')),
+    renewed: Type.Optional(
+      Type.Object(
+        {
+          ca: flag('Whether it has another CA than the lost cluster.'),
+          users: count('The number of its RaftClients that are younger than the data.'),
+        },
+        { description: 'What applications must read again, after a restore that has brought a lost cluster back.' },
+      ),
+    ),
     sending: Type.Optional(sending),
     scope: Type.Optional(text('What is restored, such as "all data" or "3 keys".', 64)),
     putBack: Type.Optional(putBack),

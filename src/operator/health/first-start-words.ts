@@ -3,7 +3,7 @@ import type { AnyCluster } from '../../api/cluster.ts';
 import { type FirstStart, UNREAD } from '../../api/first-start.ts';
 import { quoteWord } from '../../base/quote-word.ts';
 import { DAY_MS } from '../../base/time-units.ts';
-import { ACCEPT_LOSS, ANY_LOSS } from '../resources/labels.ts';
+import { ACCEPT_LOSS, nameEmptyStart } from '../resources/labels.ts';
 import { kubectlCommand, namedAs, pluginCommand } from './cluster-state.ts';
 import type { ClusterDetails } from './shown.ts';
 import { formatUtc } from './time-words.ts';
@@ -19,7 +19,7 @@ export function restoreLastCommand(
 export const acceptLossCommand = (cluster: AnyCluster, loss: string): string =>
   `${kubectlCommand('annotate', cluster.kind, namedAs(cluster))} --overwrite ${ACCEPT_LOSS}=${quoteWord(loss)}`;
 
-export const startEmptyCommand = (cluster: AnyCluster): string => acceptLossCommand(cluster, ANY_LOSS);
+export const startEmptyCommand = (cluster: AnyCluster): string => acceptLossCommand(cluster, nameEmptyStart(cluster));
 
 /** The stores that answered at the start. */
 export const describeSearch = ({ stores }: FirstStart): string =>

@@ -4,19 +4,14 @@ import { isTrue } from '../../api/conditions.ts';
 import type { RaftSnapshot } from '../../api/snapshot.ts';
 import { listBeforeKubernetes } from '../../archives/contract/same-kubernetes.ts';
 import { quoteWord } from '../../base/quote-word.ts';
-import { isRestored } from '../resources/backups/cluster-backups.ts';
+import { isRestored, takenAt } from '../resources/backups/cluster-backups.ts';
 import { isSound } from '../resources/backups/restorable.ts';
-import { TAKEN_AT } from '../resources/labels.ts';
 import { counted } from '../resources/words/units.ts';
 import { namedAs, pluginCommand } from './cluster-state.ts';
 import type { LostHistoryRow, SnapshotRow } from './shown.ts';
 import { formatUtc } from './time-words.ts';
 
 const MAX_HISTORIES = 3;
-
-/** The time of its data: it has all writes from before then. */
-export const takenAt = ({ metadata, status }: RaftSnapshot): number =>
-  Date.parse(metadata.annotations?.[TAKEN_AT] ?? '') || Date.parse(status?.startTime ?? '');
 
 /** The newest first. */
 function listLost(cluster: AnyCluster, snapshots: readonly RaftSnapshot[]): readonly RaftSnapshot[] {

@@ -1,10 +1,10 @@
 /** What the screens and events say of a restore that has ended. */
 import type { AnyCluster } from '../../api/cluster.ts';
-import type { RaftRestore } from '../../api/restore.ts';
-import { MINUTE_MS } from '../../base/time-units.ts';
+import type { RaftRestore, RaftRestoreStatus } from '../../api/restore.ts';
+import { DAY_MS, MINUTE_MS } from '../../base/time-units.ts';
+import { takenAt } from '../resources/backups/cluster-backups.ts';
 import { RESTORE_UID } from '../resources/labels.ts';
 import { counted } from '../resources/words/units.ts';
-import { takenAt } from './lost-histories.ts';
 import type { Run } from './run-state.ts';
 import { formatUtc } from './time-words.ts';
 
@@ -29,7 +29,20 @@ export function describeRestore(
   const data = dataTime ? formatUtc(dataTime) : source.revision && `revision ${source.revision}`;
   const chosen = automatic?.taken ? `, which autoRestore chose in store ${automatic.taken.storeName}` : '';
   const advice = last && now - Date.parse(time) < RECENT_MS ? '. Restart applications that cache data' : '';
-  return `restored at ${formatUtc(time)}${data ? ` with the data of ${data}${chosen}` : ''}${advice}`;
+  const renewed = now - Date.parse(time) < DAY_MS ? describeRenewed(restore?.status?.renewed) : [];
+  return [
+    `restored at ${formatUtc(time)}${data ? ` with the data of ${data}${chosen}` : ''}${advice}`,
+    ...renewed,
+  ].join('. ');
+}
+
+export function describeRenewed({ ca, users }: RaftRestoreStatus['renewed'] = { ca: false, users: 0 }): string[] {
+  return [
+    ...(ca ? ['Its CA is new, so all clients need their new certificates'] : []),
+    ...(users > 0
+      ? [`The users of ${counted(users, 'RaftClient')} are new, so applications must read those Secrets again`]
+      : []),
+  ];
 }
 
 /**

@@ -5,12 +5,14 @@
  * ones. It leaves the choice to a person if two ran at the same time, if the later one started empty, or if
  * `autoRestore` began the later one and a store now shows writes that it did not get.
  *
+ * An unnamed store counts only with later data than the named ones have, and is passed over if it is silent.
+ *
  * The backup is not verified here. If its changes have a gap, the restore fails, and names the other stores.
  */
 import type { RaftCluster } from '../../api/cluster.ts';
 import { type FoundBackups, type HistorySpan, OVERLAP_MS } from '../../archives/contract/found-backups.ts';
 import { MINUTE_MS } from '../../base/time-units.ts';
-import type { SearchedStore } from './searched-stores.ts';
+import { isNamed, type SearchedStore } from './searched-stores.ts';
 
 interface Silence {
   readonly reason: 'StoreNotFound' | 'StoreNotReady' | 'StoreNotListed';
@@ -74,11 +76,14 @@ const COPY_LAG_MS = 30 * MINUTE_MS;
 export const mayBeLater = (unreadAt: number, until: number, isCopy: boolean): boolean =>
   unreadAt > until + (isCopy ? COPY_LAG_MS : OVERLAP_MS);
 
+/** Whether the cluster must not start empty by itself. `hasSeed`: the operator has kept an earlier cluster's CA. */
+export const expectsData = ({ spec }: RaftCluster, hasSeed: boolean): boolean =>
+  hasSeed || spec.autoRestore?.whenEmpty === 'Wait';
+
 /** Of stores with the same data, the first is taken. */
-export function chooseBackup(answers: readonly StoreAnswer[], { spec }: RaftCluster): Choice {
-  const holders = answers.flatMap(({ name, found }) =>
-    found && 'spans' in found ? [{ name, found, spans: found.spans }] : [],
-  );
+export function chooseBackup(answers: readonly StoreAnswer[], cluster: RaftCluster, hasSeed: boolean): Choice {
+  const { spec } = cluster;
+  const holders = listHolders(answers);
   const hasBackup = (store: string) =>
     holders.some(({ name, found, spans }) => name === store && found.kind === 'One' && spans.some(hasWrites));
   // Credentials that may only write are a sound choice, unless spec.autoRestore promises a restore from their store.
@@ -88,13 +93,36 @@ export function chooseBackup(answers: readonly StoreAnswer[], { spec }: RaftClus
   const pending = answers.find(({ found, silence }) => !found && !silence);
   if (pending) return { kind: 'Looking', storeName: pending.name };
   // The backup of an earlier empty start would be another empty start.
-  const passesOverBlank = spec.autoRestore === undefined || spec.autoRestore.whenEmpty === 'Wait';
+  const passesOverBlank = spec.autoRestore === undefined || expectsData(cluster, hasSeed);
   const verdict: Verdict = passesOverBlank && holders.every(isBlank) ? { kind: 'Empty' } : compare(holders, answers);
-  const needed = silent.find((store) => !isDispensable(store));
+  const needed = silent.filter(isNamed).find((store) => !isDispensable(store));
   if (needed) return { kind: 'Silent', store: needed, offers: listOffers(verdict) };
-  const awaited = silent.find(({ silence }) => !silence.isDenied && !silence.isOverdue);
+  const awaited = silent.filter(isNamed).find(({ silence }) => !silence.isDenied && !silence.isOverdue);
   if (awaited && verdict.kind === 'Restore') return { kind: 'Looking', storeName: awaited.name };
   return { ...verdict, passedOver: silent };
+}
+
+function listHolders(answers: readonly StoreAnswer[]): Holder[] {
+  const all = answers.flatMap(({ name, field, found }) =>
+    found && 'spans' in found ? [{ name, field, found, spans: found.spans }] : [],
+  );
+  const findEnd = ({ found, spans }: Holder) =>
+    Math.max(
+      (found.kind === 'Unclear' && found.unknownUntil) || 0,
+      ...spans.filter(hasWrites).map(({ until }) => until),
+    );
+  const namedEnd = Math.max(0, ...all.filter(isNamed).map(findEnd));
+  return all.filter((holder) => isNamed(holder) || findEnd(holder) > namedEnd);
+}
+
+/** What a record of the operator says of a store's data. `descent`: see `HistorySpan`. */
+export function toFound(
+  { clusterId, revision = 1, time }: { readonly clusterId?: string; readonly revision?: number; readonly time: number },
+  descent?: Pick<HistorySpan, 'createdAt' | 'isRestored'>,
+): FoundBackups | undefined {
+  if (clusterId === undefined || Number.isNaN(time)) return undefined;
+  const spans = [{ id: clusterId, from: time, until: time, revision, ...descent }];
+  return { kind: 'One', clusterId, writtenAt: time, datedAt: time, spans };
 }
 
 export const hasWrites = ({ revision }: HistorySpan): boolean => revision > 1;

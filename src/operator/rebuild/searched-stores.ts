@@ -1,5 +1,6 @@
 /**
- * The stores that may have a cluster's backups: that of `spec.autoRestore`, and those of its policies and their copies.
+ * The stores that may have a cluster's backups: that of `spec.autoRestore`, those of its policies and their copies, and
+ * the others of its namespace, whose policy may come late.
  */
 import type { RaftCluster } from '../../api/cluster.ts';
 import { type AnySnapshotPolicy, isFleet } from '../../api/policy.ts';
@@ -8,18 +9,22 @@ import { declaredNameOf } from '../resources/labels.ts';
 
 export interface SearchedStore {
   readonly name: string;
-  /** The field that names it, for messages. */
-  readonly field: string;
+  /** The field that names it, for messages. Absent: it is *unnamed*, and only shares the cluster's namespace. */
+  readonly field?: string;
   /** The policy with that field, as its user wrote it. Absent: the cluster has it. */
   readonly policyName?: string;
   /** When the object with that field was created, in milliseconds. */
-  readonly namedAt: number;
+  readonly namedAt?: number;
   /** For a store that only gets copies: the stores of their originals. */
   readonly copyOf?: readonly string[];
 }
 
 /** `all`: the policies of its namespace. Suspended ones count, since their stores keep their backups. */
-export function listSearchedStores(cluster: RaftCluster, all: readonly AnySnapshotPolicy[]): SearchedStore[] {
+export function listSearchedStores(
+  cluster: RaftCluster,
+  all: readonly AnySnapshotPolicy[],
+  others: readonly string[] = [],
+): SearchedStore[] {
   const { metadata, spec } = cluster;
   const policies = all
     .filter((policy) => (isFleet(policy) ? isSelected(policy, cluster) : policy.spec.clusterName === metadata.name))
@@ -47,5 +52,8 @@ export function listSearchedStores(cluster: RaftCluster, all: readonly AnySnapsh
       })),
     ),
   ];
-  return named.filter((store) => named.find(({ name }) => name === store.name) === store);
+  const searched = [...named, ...others.toSorted().map((name) => ({ name }))];
+  return searched.filter((store) => searched.find(({ name }) => name === store.name) === store);
 }
+
+export const isNamed = ({ field }: Pick<SearchedStore, 'field'>): boolean => field !== undefined;

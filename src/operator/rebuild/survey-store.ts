@@ -8,8 +8,9 @@ import { MINUTE_MS } from '../../base/time-units.ts';
 import type { Job, Pod } from '../../kube/kinds.ts';
 import { type Live, ownedBy } from '../../kube/objects.ts';
 import type { JobManifest } from '../../kube/shapes.ts';
+import { takenAt } from '../resources/backups/cluster-backups.ts';
 import { automaticName } from '../resources/backups/first-data.ts';
-import { usesWithKey } from '../resources/backups/restorable.ts';
+import { newestFirst, usesWithKey } from '../resources/backups/restorable.ts';
 import { type JobInput, jobManifest } from '../resources/jobs/job-manifest.ts';
 import { type JobAction, readJob, remedy, withCure } from '../resources/jobs/job-state.ts';
 import { TEMPLATE } from '../resources/labels.ts';
@@ -17,16 +18,15 @@ import { jobNames } from '../resources/names.ts';
 import type { RefusedPods } from '../resources/scheduling/refused-pods.ts';
 import { storeFor } from '../resources/stores/store-readiness.ts';
 import { hashOf } from '../runtime/manifests.ts';
-import { type StoreAnswer, toAnswer } from './choose-backup.ts';
-import type { SearchedStore } from './searched-stores.ts';
+import { type StoreAnswer, toAnswer, toFound } from './choose-backup.ts';
+import { isNamed, type SearchedStore } from './searched-stores.ts';
 
 /** With the pause between two plans, a silent copy delays a restore by less than two minutes. */
 const PATIENCE_MS = 100_000;
 const VALID_MS = 10 * MINUTE_MS;
 
 export interface SurveysObserved {
-  /** Each with its RaftSnapshotStore, if that exists. */
-  readonly stores: readonly (SearchedStore & { readonly store: Live<RaftSnapshotStore> | undefined })[];
+  readonly stores: readonly SurveyedStore[];
   /** The Jobs that survey stores for this cluster. */
   readonly jobs: readonly Live<Job>[];
   readonly jobPods: readonly Live<Pod>[];
@@ -41,14 +41,38 @@ export interface Surveyor {
   readonly refusedPods?: RefusedPods;
 }
 
-type SurveyedStore = SurveysObserved['stores'][number];
+interface SurveyedStore extends SearchedStore {
+  readonly store: Live<RaftSnapshotStore> | undefined;
+  /** For so long, the cluster still waits for the answer of this unnamed store. */
+  readonly dueInMs?: number | undefined;
+}
 
 export interface Survey extends StoreAnswer, Pick<SurveyedStore, 'store'> {
   readonly actions: readonly JobAction[];
   readonly job?: Live<Job> | undefined;
+  readonly hasFailed?: boolean | undefined;
 }
 
-export function surveyStore(surveyor: Surveyor, surveyed: SurveyedStore, now: Date): Survey {
+export const surveyStore = (surveyor: Surveyor, surveyed: SurveyedStore, now: Date): Survey =>
+  isNamed(surveyed) ? askStore(surveyor, surveyed, now) : askUnnamedStore(surveyor, surveyed, now);
+
+/** It is waited for only while it is checked or listed, and only for a short time. */
+function askUnnamedStore(surveyor: Surveyor, surveyed: SurveyedStore, now: Date): Survey {
+  const { silence, ...survey } = askStore(surveyor, surveyed, now);
+  const { name, store, dueInMs } = surveyed;
+  // Once a person has to choose, silence must not choose for them.
+  if (survey.found || surveyor.cluster.status?.autoRestore?.offeredStores?.includes(name)) return survey;
+  const isUnready = findCondition(store?.status?.conditions, 'Ready')?.status === 'False';
+  if (silence && (isUnready || survey.hasFailed || silence.isDenied || silence.isRefused))
+    return { ...survey, silence };
+  if (dueInMs) return survey;
+  const [newest] = listKnown(surveyor.snapshots, name).sort(newestFirst);
+  const found = newest && toFound({ ...newest.status, time: takenAt(newest) });
+  if (found) return { ...survey, found };
+  return { ...survey, silence: silence ?? { reason: 'StoreNotListed', message: 'it has not answered in time' } };
+}
+
+function askStore(surveyor: Surveyor, surveyed: SurveyedStore, now: Date): Survey {
   const { cluster, backups, snapshots, refused } = surveyor;
   const usable = storeFor('read', surveyed.store, { ...cluster.metadata, name: surveyed.name });
   if (usable.reason) {
@@ -57,14 +81,17 @@ export function surveyStore(surveyor: Surveyor, surveyed: SurveyedStore, now: Da
   }
   const wanted = surveyJob(surveyor, usable.store);
   const job = backups.jobs.find(({ metadata }) => metadata.name === wanted.metadata.name);
-  const { found, obstacle, actions } = followJob(surveyor, wanted, job, findRetryMs(cluster, surveyed), now);
+  const { found, obstacle, ...progress } = followJob(surveyor, wanted, job, findRetryMs(cluster, surveyed), now);
   const refusal = job || refused === undefined ? undefined : withCure(refused, surveyed.name);
   const message = findContradiction(snapshots, surveyed, found) ?? refusal ?? obstacle;
-  if (message === undefined) return { ...surveyed, actions, job, ...toAnswer(found) };
-  const isOverdue = now.getTime() - (job ? createdAt(job) : surveyed.namedAt) >= PATIENCE_MS;
+  if (message === undefined) return { ...surveyed, ...progress, job, ...toAnswer(found) };
+  const isOverdue = now.getTime() - (job ? createdAt(job) : (surveyed.namedAt ?? 0)) >= PATIENCE_MS;
   const isRefused = (job ? surveyor.refusedPods?.[job.metadata.uid] : refused) !== undefined;
-  return { ...surveyed, actions, job, silence: { reason: 'StoreNotListed', message, isOverdue, isRefused } };
+  return { ...surveyed, ...progress, job, silence: { reason: 'StoreNotListed', message, isOverdue, isRefused } };
 }
+
+const listKnown = (snapshots: readonly RaftSnapshot[], storeName: string) =>
+  snapshots.filter((snapshot) => snapshot.spec.storeName === storeName && usesWithKey(snapshot).restores);
 
 /** A list can end early, and a store that may not list can still have an archive that the operator knows of. */
 function findContradiction(
@@ -72,7 +99,7 @@ function findContradiction(
   { name, copyOf }: SurveyedStore,
   found: FoundBackups | undefined,
 ): string | undefined {
-  const known = snapshots.filter((snapshot) => snapshot.spec.storeName === name && usesWithKey(snapshot).restores);
+  const known = listKnown(snapshots, name);
   if (found?.kind === 'None' && known[0])
     return `its list lacks the archive of RaftSnapshot "${known[0].metadata.name}"`;
   if (found?.kind !== 'Denied' || copyOf) return undefined;
@@ -81,13 +108,14 @@ function findContradiction(
 }
 
 /** A cluster that can write to none of its stores may run beside the one whose backups they hold. */
-export const isRehearsal = ({ stores }: SurveysObserved): boolean => stores.every(({ store }) => store?.spec.readOnly);
+export const isRehearsal = ({ stores }: SurveysObserved): boolean =>
+  stores.some(isNamed) && stores.filter(isNamed).every(({ store }) => store?.spec.readOnly);
 
 /** A Job has listed its store at this time or later. */
 export const createdAt = ({ metadata }: Live<Job>): number => Date.parse(metadata.creationTimestamp);
 
 /** A store that was just created or edited has no condition yet. */
-function findUnusableSince({ store, namedAt }: SurveyedStore, now: Date): number {
+function findUnusableSince({ store, namedAt = 0 }: SurveyedStore, now: Date): number {
   if (store === undefined) return namedAt;
   return Date.parse(findCondition(store.status?.conditions, 'Ready')?.lastTransitionTime ?? now.toISOString());
 }
@@ -98,9 +126,7 @@ function findRetryMs({ status }: RaftCluster, { copyOf }: SurveyedStore): number
   return copyOf ? 5 * MINUTE_MS : MINUTE_MS;
 }
 
-interface Progress {
-  readonly actions: readonly JobAction[];
-  readonly found?: FoundBackups | undefined;
+interface Progress extends Pick<Survey, 'actions' | 'found' | 'hasFailed'> {
   /** Why there is no answer, unless the Job is only at work. */
   readonly obstacle?: string | undefined;
 }
@@ -129,7 +155,7 @@ function followJob(
     case 'lost':
       return again;
     case 'failed':
-      return { actions: retry, obstacle: `${state.message} (${state.code})` };
+      return { actions: retry, obstacle: `${state.message} (${state.code})`, hasFailed: true };
     case 'succeeded': {
       const found = 'backups' in state.result ? state.result.backups : undefined;
       if (found?.kind === 'Denied') return { actions: retry, found };

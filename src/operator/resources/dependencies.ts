@@ -3,6 +3,7 @@
 import { clusterKeyOf, type RaftClient } from '../../api/client.ts';
 import {
   type AnyCluster,
+  awaitsData,
   type EngineType,
   type ExternalCluster,
   firstArchiveOf,
@@ -230,6 +231,8 @@ export function createViews(manager: Manager, clock: Clock, namespace?: string):
           : [firstArchiveOf(indexed), indexed.spec.autoRestore].flatMap((named) =>
               named ? keyBeside(indexed, named.storeName) : [],
             ),
+      /** By namespace. */
+      awaitsData: (indexed) => (awaitsData(indexed) ? [indexed.metadata.namespace ?? ''] : []),
       /** In all namespaces. */
       clusterId: ({ status }) => (status?.clusterId === undefined ? [] : [status.clusterId]),
     },
@@ -259,7 +262,12 @@ export function createViews(manager: Manager, clock: Clock, namespace?: string):
   return {
     clusters: new Latest(partOf(clusters, isOwn), clock, isOwn),
     external: new Latest(partOf(clusters, isExternal), clock, isExternal),
-    stores: latest<RaftSnapshotStore>(raftSnapshotStore, own, {}, (store) => asChecked(ofStore(store))),
+    stores: latest<RaftSnapshotStore>(
+      raftSnapshotStore,
+      own,
+      { namespace: ({ metadata }) => [metadata.namespace ?? ''] },
+      (store) => asChecked(ofStore(store)),
+    ),
     snapshots: latest<RaftSnapshot>(
       raftSnapshot,
       own,

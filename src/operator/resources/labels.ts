@@ -144,6 +144,12 @@ export const ACCEPT_LOSS = 'raftsman.dev/accept-loss';
 /** With this value, a new cluster starts empty, whatever its stores have. */
 export const ANY_LOSS = 'all';
 
+/** This value starts only this RaftCluster empty. One that is left in Git does nothing at the next rebuild. */
+export const nameEmptyStart = ({ metadata }: KubeObject): string => `all-earlier-data-${metadata.uid?.slice(0, 8)}`;
+
+export const startsEmpty = (cluster: KubeObject): boolean =>
+  acceptsAnyLoss(cluster) || cluster.metadata.annotations?.[ACCEPT_LOSS] === nameEmptyStart(cluster);
+
 export const acceptsAnyLoss = ({ metadata }: KubeObject): boolean => metadata.annotations?.[ACCEPT_LOSS] === ANY_LOSS;
 /**
  * Set by users on a RaftCluster, with a member's name after it: a time. The member gets a new disk if its own is older.

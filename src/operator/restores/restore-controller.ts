@@ -28,6 +28,8 @@ import { ARCHIVE_SERVER, CLUSTER, isMember, RESTORE } from '../resources/labels.
 import { jobNames } from '../resources/names.ts';
 import { holdsLock, REPLACING_FINALIZER, writeLock } from '../resources/replacement/lock.ts';
 import { changesUse, isReadable } from '../resources/stores/store-readiness.ts';
+import { hasNewCa } from '../resources/tls/ca-seed.ts';
+import { secretNames } from '../resources/tls/certificates.ts';
 import { messageOf } from '../runtime/event-words.ts';
 import { readAgain } from '../runtime/latest.ts';
 import {
@@ -213,6 +215,8 @@ async function observe(
     copies: source.snapshotName === undefined ? [] : copiesOf(views, restore, source.snapshotName),
     store,
     target,
+    hasNewCa: mine && hasNewCa(mine, views.secrets.get(keyBeside(mine, secretNames.authority(mine.metadata.name)))),
+    targetClients: views.clients.byIndex('cluster', targetKey),
     newestOf: sourceCluster && !awaitsData(sourceCluster) ? sourceCluster : undefined,
     sourcePolicies: newest && views.policies.cache.byIndex('cluster', keyBeside(restore, newest.clusterName)),
     changesStoreName: findChangesPolicy(views, targetKey)?.spec.storeName,

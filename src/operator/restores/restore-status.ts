@@ -36,6 +36,7 @@ export interface RestoreFacts {
   readonly replacement?: Replacement;
   readonly backupUsers?: RaftRestoreStatus['backupUsers'] | undefined;
   readonly endedKeys?: number | undefined;
+  readonly renewed?: RaftRestoreStatus['renewed'];
   readonly sending?: Sending;
   readonly putBack?: PutBack;
   readonly orderedFor?: RaftRestoreStatus['orderedFor'];
@@ -86,6 +87,7 @@ export function restoreStatus(
     ...(facts.replacement ? { replacement: facts.replacement } : {}),
     ...(facts.backupUsers && { backupUsers: facts.backupUsers }),
     ...(facts.endedKeys && { endedKeys: facts.endedKeys }),
+    ...(facts.renewed && { renewed: facts.renewed }),
     ...(facts.sending ? { sending: facts.sending } : {}),
     ...(facts.putBack ? { putBack: facts.putBack } : {}),
     ...(facts.orderedFor ? { orderedFor: facts.orderedFor } : {}),

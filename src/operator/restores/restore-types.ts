@@ -1,5 +1,6 @@
 /** The input and the output of a restore's plan, whatever gets the data. */
 
+import type { RaftClient } from '../../api/client.ts';
 import type { AnyCluster, NewClusterSpec, RaftCluster } from '../../api/cluster.ts';
 import type { Product } from '../../api/external.ts';
 import type { RaftSnapshotPolicy } from '../../api/policy.ts';
@@ -30,6 +31,9 @@ export interface RestoreObserved extends ServersObserved {
   readonly store?: Live<RaftSnapshotStore>;
   /** The RaftCluster with the target's name. */
   readonly target?: Live<RaftCluster>;
+  /** The target has created its CA, and has not taken it from a seed. */
+  readonly hasNewCa?: boolean;
+  readonly targetClients?: readonly Live<RaftClient>[];
   /** The other RaftRestores with that target's name, also those of deleted clusters. */
   readonly earlierRestores?: readonly RaftRestore[];
   /** Disks with the names that the target's disks would have. */

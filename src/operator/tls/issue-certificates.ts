@@ -8,7 +8,7 @@ import { controllerOf, type Key, keyBeside, keyOf, type Live, ownedBy, refOf } f
 import type { Dependencies } from '../resources/dependencies.ts';
 import { backupLabels, clusterMarks, objectLabels } from '../resources/labels.ts';
 import { clusterNames } from '../resources/names.ts';
-import { seedNameOf } from '../resources/tls/ca-seed.ts';
+import { FIRST_START, markFirstStart, seedNameOf } from '../resources/tls/ca-seed.ts';
 import { type Role, secretNames } from '../resources/tls/certificates.ts';
 import type { Credentials } from '../resources/tls/tls-state.ts';
 import { adopt, mayManage } from '../runtime/adoption.ts';
@@ -31,7 +31,7 @@ import { leafOf } from './certificate-names.ts';
 import { textAt } from './inspect-secret.ts';
 import { planReturn } from './lost-authority.ts';
 import { type LeafWrite, type ManagedPlan, planManaged } from './managed-certificates.ts';
-import { FIRST_START, findOtherNamespace, markFirstStart, planSeeding, type Seeding, takesSeed } from './seed-plan.ts';
+import { findOtherNamespace, planSeeding, type Seeding, takesSeed } from './seed-plan.ts';
 import type { Pair } from './x509.ts';
 
 /**

@@ -5,14 +5,14 @@ import { namespaceEnds } from '../../kube/errors.ts';
 import { type Secret, secrets } from '../../kube/kinds.ts';
 import { keyBeside, keyOf, type Live, refOf } from '../../kube/objects.ts';
 import type { Dependencies } from '../resources/dependencies.ts';
-import { copyOf } from '../resources/tls/ca-seed.ts';
+import { copyOf, wantsCopy } from '../resources/tls/ca-seed.ts';
 import { secretNames } from '../resources/tls/certificates.ts';
 import { messageOf, warning } from '../runtime/event-words.ts';
 import { readAgain } from '../runtime/latest.ts';
 import { isApiRefusal } from '../runtime/refusals.ts';
 import { deleteCascading } from '../runtime/writes.ts';
 import { type OwnSecrets, writeSecret } from './issue-certificates.ts';
-import { isOtherCa, planCopy, wantsCopy } from './seed-plan.ts';
+import { isOtherCa, planCopy } from './seed-plan.ts';
 
 /** Resolves to whether nothing is left to do until a watch reports a change. */
 export async function keepCopy(

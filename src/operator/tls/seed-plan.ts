@@ -2,24 +2,25 @@
 
 import type { RaftCluster } from '../../api/cluster.ts';
 import type { Secret, StatefulSet } from '../../kube/kinds.ts';
-import { controllerOf, keyOf, type Live } from '../../kube/objects.ts';
+import { controllerOf, type Live } from '../../kube/objects.ts';
 import type { Progress } from '../resources/conditions/progress-reasons.ts';
-import { CA_GENERATION, CA_OF, clusterMarks } from '../resources/labels.ts';
+import { CA_GENERATION, clusterMarks } from '../resources/labels.ts';
 import { clusterNames } from '../resources/names.ts';
-import { copyOf, dataOutlive, isOwnSeed, isSeedCurrent, readCaFiles } from '../resources/tls/ca-seed.ts';
+import {
+  copyOf,
+  dataOutlive,
+  FIRST_START,
+  isOwnSeed,
+  isSeedCurrent,
+  isSeedOfName,
+  markFirstStart,
+  readCaFiles,
+  wantsCopy,
+} from '../resources/tls/ca-seed.ts';
 import { isOrphan } from '../runtime/adoption.ts';
-import { hashOf, same } from '../runtime/manifests.ts';
+import { same } from '../runtime/manifests.ts';
 import { type AuthorityState, readAuthority } from './authority.ts';
 import { certificatesOf, textAt } from './inspect-secret.ts';
-
-/**
- * On `<cluster>-ca`: the UID of the cluster at whose first start it was written, and a hash of its seed. A CA that has
- * come back from a backup has another UID, so no seed replaces it.
- */
-export const FIRST_START = 'raftsman.dev/ca-first-start';
-
-export const markFirstStart = ({ metadata }: Live<RaftCluster>, seed?: Secret): string =>
-  `${metadata.uid}/${seed ? hashOf(readCaFiles(seed)) : ''}`;
 
 /**
  * Whether a seed decides the CAs. It does until members are created, because a user may apply saved Secrets after the
@@ -59,8 +60,7 @@ export function planSeeding(
     return seedSecret ? { kind: 'fault', reason: 'SeedNotFound', message } : { kind: 'none' };
   }
   const { name, annotations = {} } = seed.metadata;
-  // With the CA of production, a clone's certificates would open production too.
-  if (!seedSecret && (annotations[CA_OF] ?? keyOf(cluster)) !== keyOf(cluster)) return { kind: 'none' };
+  if (!seedSecret && !isSeedOfName(cluster, seed)) return { kind: 'none' };
   const mark = markFirstStart(cluster, seed);
   if (authority?.metadata.annotations?.[FIRST_START] === mark) return { kind: 'none' };
   // A secret store keeps no annotations, and that must not begin a replacement of the CA.
@@ -81,10 +81,6 @@ export interface CopyFacts {
   /** The Secret that `seedSecret` names. Read only while the operator still has a copy. */
   readonly given: Secret | undefined;
 }
-
-/** Before the cluster has formed, its own CA may still give way to a seed. */
-export const wantsCopy = (cluster: RaftCluster): boolean =>
-  cluster.status?.formed === true && dataOutlive(cluster) && cluster.spec.tls.managed.seedSecret === undefined;
 
 /** `watch`: nothing to do now, but that depends on a user's Secret, which no watch reports. */
 export function planCopy({ cluster, authority, there, given }: CopyFacts): 'none' | 'watch' | 'write' | 'delete' {

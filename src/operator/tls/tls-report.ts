@@ -10,6 +10,7 @@ import { timestamp } from '../../api/timestamp.ts';
 import { version } from '../../base/version.ts';
 import { controllerOf, type Live } from '../../kube/objects.ts';
 import type { Progress } from '../resources/conditions/progress-reasons.ts';
+import { wantsCopy } from '../resources/tls/ca-seed.ts';
 import { type Role, roles } from '../resources/tls/certificates.ts';
 import type { CertificatesReport, Credentials, TlsState } from '../resources/tls/tls-state.ts';
 import { hashOf } from '../runtime/manifests.ts';
@@ -24,7 +25,6 @@ import {
   textAt,
 } from './inspect-secret.ts';
 import type { OwnSecrets } from './issue-certificates.ts';
-import { wantsCopy } from './seed-plan.ts';
 
 export interface CertificateFindings {
   readonly names: Readonly<Record<Role, string>>;

@@ -1,6 +1,6 @@
 /** After a policy has moved to another store, the earlier moments are still in the former one. */
 import { raftSnapshot } from '../../api/kinds.ts';
-import { takenAt } from '../../operator/health/lost-histories.ts';
+import { takenAt } from '../../operator/resources/backups/cluster-backups.ts';
 import { isSound } from '../../operator/resources/backups/restorable.ts';
 import type { Session } from './session.ts';
 

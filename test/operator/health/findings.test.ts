@@ -502,7 +502,7 @@ test("the cure of a store's Secret does not displace the restores from other sto
 });
 
 test('both commands for missed data have a line to be copied from', () => {
-  expect(readStatus(cases.MissedData[1])).toMatch(/\n {2}kubectl annotate .*\n.*\n {2}kubectl raftsman restore /);
+  expect(readStatus(cases.MissedData[1])).toMatch(/\n {2}kubectl raftsman restore .*\n.*\n {2}kubectl annotate /);
 });
 
 test('check has the message of each trouble for which status points to it', () => {

@@ -4,7 +4,7 @@ import { timestamp } from '../../../src/api/timestamp.ts';
 import type { FoundBackups } from '../../../src/archives/contract/found-backups.ts';
 import type { BackupsObserved } from '../../../src/operator/clusters/managed/auto-restore/observe-backups.ts';
 import { type ClusterAction, planCluster } from '../../../src/operator/clusters/managed/cluster-plan.ts';
-import { listSearchedStores } from '../../../src/operator/rebuild/searched-stores.ts';
+import { isNamed, listSearchedStores } from '../../../src/operator/rebuild/searched-stores.ts';
 import { STORE } from '../../../src/operator/resources/labels.ts';
 import { look } from '../clusters/managed/scene.ts';
 import {
@@ -31,6 +31,10 @@ export class Rebuild {
   annotations: Record<string, string> = {};
   snapshots: ReturnType<typeof snapshotOf>[] = [];
   policiesDueInMs = 0;
+  /** The stores that the namespace has, whether anything names them or not. */
+  others: string[] = [];
+  answerDueInMs = 30_000;
+  hasSeed = false;
   status: RaftClusterStatus | undefined;
   readonly done: ClusterAction[] = [];
   readonly #autoRestore: object | undefined;
@@ -44,18 +48,19 @@ export class Rebuild {
   }
 
   observe() {
-    const { status, policies, annotations, restores, snapshots, policiesDueInMs } = this;
+    const { status, policies, annotations, restores, snapshots, policiesDueInMs, hasSeed } = this;
     const more = { creationTimestamp: this.#created, annotations };
     const seen = look({ spec: { autoRestore: this.#autoRestore }, more, status, policies, snapshots });
-    const stores = listSearchedStores(seen.cluster, policies).map((one) => ({
+    const stores = listSearchedStores(seen.cluster, policies, status?.formed ? [] : this.others).map((one) => ({
       ...one,
+      dueInMs: isNamed(one) ? undefined : this.answerDueInMs,
       store: this.stores.find(({ metadata }) => metadata.name === one.name),
     }));
     const all = [...this.#jobs.values()];
     const [jobs, jobPods] = [all.map(({ job }) => job), all.flatMap(({ pods }) => pods)];
     return {
       ...seen,
-      backups: { stores, jobs, jobPods, restores, deletedIds: [], isFollowed: false, policiesDueInMs },
+      backups: { stores, jobs, jobPods, restores, deletedIds: [], isFollowed: false, policiesDueInMs, hasSeed },
     };
   }
 

@@ -7,6 +7,7 @@ import type { HistorySpan } from '../../../src/archives/contract/found-backups.t
 import { FirstSights } from '../../../src/operator/clusters/managed/auto-restore/observe-backups.ts';
 import { planCluster } from '../../../src/operator/clusters/managed/cluster-plan.ts';
 import { missedData } from '../../../src/operator/health/findings/histories.ts';
+import { nameEmptyStart } from '../../../src/operator/resources/labels.ts';
 import { dataOutlive } from '../../../src/operator/resources/tls/ca-seed.ts';
 import { clusterDetails } from '../../../src/operator/screens/cluster-details.ts';
 import { checkHealth } from '../../../src/tools/plugin/check/present.ts';
@@ -16,7 +17,8 @@ import { type Answer, Rebuild } from './rebuild.ts';
 
 type Answers = Readonly<Record<string, Answer | 'absent' | 'not ready'>>;
 
-const START_EMPTY = 'kubectl annotate raftcluster c -n default --overwrite raftsman.dev/accept-loss=all';
+const acceptThis = { 'raftsman.dev/accept-loss': nameEmptyStart(clusterOf('c')) };
+const START_EMPTY = `kubectl annotate raftcluster c -n default --overwrite ${Object.entries(acceptThis)[0]!.join('=')}`;
 const RESTORE = 'kubectl raftsman restore c -n default last moment --store s';
 const acceptAll = { 'raftsman.dev/accept-loss': 'all' };
 
@@ -99,7 +101,7 @@ test.each<[string, Answers, string]>([
   // A silent store may have the data, so its only cure is the repair.
   for (const words of [findCondition(rebuild.status?.conditions, 'Ready')!.message, readScreen(150)])
     expect(words.includes(START_EMPTY)).toBe(!expected.startsWith('StoreNot'));
-  rebuild.annotations = acceptAll;
+  rebuild.annotations = acceptThis;
   expect([await outcome(151), rebuild.status?.autoRestore]).toEqual(['empty', undefined]);
 });
 
@@ -136,7 +138,7 @@ test.each(['absent', 'not ready', 'fails'] as const)(
 test('the next step beside a backup is its restore, and no seed of the CA is kept', async () => {
   const { rebuild, settle, readScreen } = begin({ s: written });
   expect((await settle(0)).health).toEqual({ state: 'NeedsYou', summary: 'It waits for its data', command: RESTORE });
-  expect(readScreen(0).filter((line) => line.startsWith('kubectl'))).toEqual([START_EMPTY, RESTORE]);
+  expect(readScreen(0).filter((line) => line.startsWith('kubectl'))).toEqual([RESTORE, START_EMPTY]);
   expect(
     dataOutlive(clusterOf('c', { storage: { size: '1Gi', retention: { whenDeleted: 'Delete' } } }, rebuild.status)),
   ).toBe(false);
@@ -181,6 +183,147 @@ test('the empty store of the first policy does not end that wait', async () => {
   rebuild.policies.push(policy);
   rebuild.policiesDueInMs = 0;
   expect(await outcome(2)).toBe('BackupFound');
+});
+
+const later = backup(span('a', 50, { until: after(-1800).getTime() }));
+const automatic = { storeName: 's', mode: 'Automatic' };
+
+/** Only `s` is named, and only by `autoRestore`. */
+function besideUnnamed(answers: Answers, autoRestore?: object) {
+  const scene = begin(answers, [], autoRestore);
+  scene.rebuild.others = ['far'];
+  return scene;
+}
+
+test.each<[string, Answers, object | undefined, string]>([
+  ['nothing', {}, undefined, 'empty'],
+  ['a backup', { far: written }, undefined, 'BackupFound'],
+  ['a backup without writes', { far: blank }, automatic, 'empty'],
+  ['the only backup', { far: written }, automatic, 'BackupFound'],
+  ['the only backup with writes', { s: blank, far: written }, automatic, 'BackupFound'],
+  ['later data than the named one', { s: written, far: later }, automatic, 'BackupFound'],
+  ['the same data', { s: written, far: written }, automatic, 'restores'],
+  ['an older history', { s: later, far: backup(span('z', 9)) }, automatic, 'restores'],
+  ['an archive that cannot be read', { far: unclear({ unknownUntil: 1 }) }, undefined, 'BackupUnclear'],
+  ['a fault', { far: 'not ready' }, undefined, 'empty'],
+  ['a Job that fails', { s: written, far: 'fails' }, automatic, 'restores'],
+  ['no right to list', { far: denied }, automatic, 'empty'],
+])('a store that nothing names has %s', async (_, answers, autoRestore, expected) => {
+  const { rebuild, outcome } = besideUnnamed(answers, autoRestore);
+  expect(await outcome(0)).toBe(expected);
+  if (expected === 'BackupFound')
+    expect(rebuild.status?.commands?.find((command) => command.includes(' restore '))).toBe(
+      RESTORE.replace(/s$/, 'far'),
+    );
+});
+
+test.each([
+  ['its Job', true],
+  ['its first check', null],
+])('it waits 30 seconds for %s, and then says that it had no answer', async (_, ready) => {
+  const { rebuild, outcome, listEvents } = besideUnnamed({ far: 'hangs' });
+  rebuild.stores = [storeOf('far', ready)];
+  rebuild.answerDueInMs = 900;
+  expect(await outcome(29)).toBe('LookingForBackup');
+  expect(planCluster(rebuild.observe(), after(29)).requeueAfterMs).toBe(900);
+  rebuild.answerDueInMs = 0;
+  expect([await outcome(30), listEvents()]).toEqual(['empty', expect.arrayContaining(['Warning StartedEmpty'])]);
+});
+
+test('a RaftSnapshot answers for such a store if its Job is slow', async () => {
+  const { rebuild, outcome } = besideUnnamed({ far: 'hangs' });
+  const conditions = [condition('Complete', 'True', 'Succeeded')];
+  const status = {
+    conditions,
+    startTime: timestamp(after(-901)),
+    completionTime: timestamp(after(-900)),
+    key: 'a.snap',
+    revision: 7,
+    clusterId: 'a',
+  };
+  rebuild.snapshots = [snapshotOf('n', { storeName: 'far' }, status)];
+  rebuild.answerDueInMs = 0;
+  expect(await outcome(30)).toBe('BackupFound');
+});
+
+test.each(['hangs', 'fails', 'not ready', 'absent'] as const)(
+  'a backup that was offered still holds the cluster if its store then %s',
+  async (fate) => {
+    const answers: Record<string, Answers[string]> = { far: written };
+    const { rebuild, outcome } = besideUnnamed(answers);
+    expect(await outcome(0)).toBe('BackupFound');
+    answers['far'] = fate;
+    rebuild.stores = fate === 'absent' ? [] : [storeOf('far', fate !== 'not ready')];
+    rebuild.answerDueInMs = 0;
+    expect([await outcome(700), await outcome(900)]).toEqual(['BackupFound', 'BackupFound']);
+  },
+);
+
+test('an unnamed store that can be written does not end a rehearsal', async () => {
+  const fresh = backup(span('a', 40, { until: after(600).getTime() }));
+  const { rebuild, outcome } = besideUnnamed({ s: fresh }, automatic);
+  rebuild.stores = [storeOf('s', true, { s3: { bucket: 'snaps' }, readOnly: true }), storeOf('far')];
+  expect(await outcome(601)).toBe('restores');
+});
+
+test.each<[string, Answers, object | undefined, string]>([
+  ['no store', {}, undefined, 'NoBackupFound'],
+  ['a wrong prefix', {}, automatic, 'NoBackupFound'],
+  ['the backup of an empty start', { s: blank }, automatic, 'NoBackupFound'],
+  ['a backup', { s: written }, automatic, 'restores'],
+])('the seed of an earlier cluster, and %s', async (_, answers, autoRestore, expected) => {
+  const { rebuild, outcome, readScreen } = begin(answers, [], autoRestore);
+  rebuild.hasSeed = true;
+  expect(await outcome(0)).toBe(expected);
+  if (expected === 'restores') return;
+  expect(rebuild.status).toMatchObject({ health: { state: 'NeedsYou' }, autoRestore: { askedTime: timestamp(now) } });
+  expect(
+    readScreen(0)
+      .filter((line) => line.startsWith('kubectl'))
+      .at(-1),
+  ).toBe(START_EMPTY);
+  rebuild.annotations = acceptThis;
+  expect(await outcome(1)).toBe('empty');
+});
+
+test('the printed annotation does not start the next cluster of this name empty', async () => {
+  const { rebuild, outcome } = begin({ s: written });
+  rebuild.annotations = {
+    'raftsman.dev/accept-loss': nameEmptyStart(clusterOf('c', {}, undefined, { uid: 'earlier' })),
+  };
+  expect(await outcome(0)).toBe('BackupFound');
+});
+
+test.each(['SecretNotFound', 'EncryptionKeyNotFound'])(
+  'with Wait and %s, it prints the saved Secrets',
+  async (reason) => {
+    const { rebuild, settle } = begin({}, [], { storeName: 's', whenEmpty: 'Wait' });
+    rebuild.stores = [{ ...storeOf('s'), status: { conditions: [condition('Ready', 'False', reason)] } }];
+    await settle(0);
+    const command = 'kubectl apply -f c-secrets.yaml -n default';
+    expect((await settle(31)).health).toMatchObject({ state: 'NeedsYou', command });
+  },
+);
+
+test('an encryption key that opens no archive is repaired first', async () => {
+  const { rebuild, settle } = begin({ s: unclear({ unknownUntil: 1 }) });
+  const conditions = [condition('Ready', 'True', 'Reachable'), condition('Decrypts', 'False', 'KeyReplaced')];
+  rebuild.stores[0] = { ...storeOf('s'), status: { conditions } };
+  const { health, commands } = await settle(0);
+  expect([health?.command, commands?.at(-1)]).toEqual(['kubectl describe raftsnapshotstore s -n default', START_EMPTY]);
+});
+
+test('the time for an unnamed store begins when the cluster asks it', () => {
+  let elapsed = 0;
+  const sights = new FirstSights({ monotonic: () => elapsed });
+  const look = (ms: number, status?: { autoRestore: object }) => {
+    elapsed += ms;
+    const cluster = clusterOf('c', {}, status);
+    sights.note('default/c', cluster);
+    return sights.answerDueInMs(cluster, 'far');
+  };
+  const asks = { autoRestore: {} };
+  expect([look(0), look(60_000), look(10_000, asks), look(25_000, asks)]).toEqual([30_000, 30_000, 20_000, 0]);
 });
 
 test('each cluster of a name gets its two seconds, by a clock that is never set', () => {

@@ -2,16 +2,10 @@ import { expect, test } from '@jest/globals';
 import type { Secret } from '../../../src/kube/kinds.ts';
 import { ownedBy } from '../../../src/kube/objects.ts';
 import { clusterMarks } from '../../../src/operator/resources/labels.ts';
-import { copyOf, readCaFiles } from '../../../src/operator/resources/tls/ca-seed.ts';
+import { copyOf, markFirstStart, readCaFiles } from '../../../src/operator/resources/tls/ca-seed.ts';
 import { lifetimeOf } from '../../../src/operator/tls/authority.ts';
 import { authoritySecret } from '../../../src/operator/tls/issue-certificates.ts';
-import {
-  findOtherNamespace,
-  markFirstStart,
-  planCopy,
-  planSeeding,
-  takesSeed,
-} from '../../../src/operator/tls/seed-plan.ts';
+import { findOtherNamespace, planCopy, planSeeding, takesSeed } from '../../../src/operator/tls/seed-plan.ts';
 import { newAuthority } from '../../../src/operator/tls/x509.ts';
 import { clusterOf, namespace, now } from '../resources/objects.ts';
 import { leafSecretOf } from './secrets.ts';

@@ -242,6 +242,23 @@ export const disturbingDeeds = {
 /** With this among its deeds, the cluster has `spec.autoRestore`. */
 export const applyAgain: Deed = disturbingDeeds.recreate;
 
+/** The policy is lost with the cluster, and comes back long after it. */
+export const applyPolicyLate: Deed = (scene, chance) => {
+  const { api, story, time } = scene.world;
+  const { spec } = api.find(raftSnapshotPolicy, POLICY_NAME) ?? {};
+  if (!spec || scene.isRecreating) return;
+  disturbingDeeds.recreate(scene, chance);
+  if (!scene.isRecreating) return;
+  api.delete(raftSnapshotPolicy, POLICY_NAME);
+  const lateMs = 3 * SECOND + chance.below(MINUTE);
+  const apply = () => {
+    story.say('> the policy is applied again');
+    api.create(raftSnapshotPolicy, { metadata: { name: POLICY_NAME }, spec });
+  };
+  const isDue = () => !scene.isRecreating && !api.find(raftSnapshotPolicy, POLICY_NAME);
+  when(scene, isDue, () => time.after(lateMs, apply));
+};
+
 function putBack(scene: Scene, chance: Chance, target: object): void {
   const revision = pickAny(chance, scene.acknowledged.revisions().slice(-12)) ?? 1;
   const snapshotName = pickAny(chance, scene.world.api.all(raftSnapshot))?.metadata.name ?? 'none';

@@ -100,7 +100,7 @@ function correctFirstSpec(scene: Scene): void {
 function chooseFirstData(scene: Scene): void {
   const { world } = scene;
   const { health, commands = [] } = world.cluster()?.status ?? {};
-  const [, name, value] = /--overwrite (\S+)=(all)$/m.exec(commands.join('\n')) ?? [];
+  const [, name, value] = /--overwrite (\S+)=(all\S+)$/m.exec(commands.join('\n')) ?? [];
   const startEmpty = () => name && scene.editCluster({ metadata: { annotations: { [name]: value } } });
   // In such a story, the user has given up the data.
   if (scene.setting.autoRestore === undefined) return void startEmpty();

@@ -3,6 +3,7 @@ import { Chance } from '../soak/random.ts';
 import { comeBack } from './come-back.ts';
 import {
   applyAgain,
+  applyPolicyLate,
   changesDeeds,
   diskDeeds,
   disturbingDeeds,
@@ -30,6 +31,7 @@ export const deeds = {
   slowKubelet,
   leaveRestore,
   applyAgain,
+  applyPolicyLate,
   comeBack,
 };
 export type DeedName = keyof typeof deeds;
@@ -94,6 +96,8 @@ export function planOf(seed: number, { only, also = [], without = [], engine }: 
   const returns: DeedName[] = [0, 19].includes(seed % 20) ? ['comeBack', 'comeBack', 'editChanges'] : [];
   // And one in twenty each.
   const delays: DeedName[] = seed % 20 === 13 ? ['slowKubelet'] : seed % 20 === 1 ? ['leaveRestore'] : [];
+  // And one in forty.
+  const latePolicy: DeedName[] = seed % 40 === 23 ? ['applyPolicyLate', 'applyPolicyLate', 'snapshot'] : [];
   const kinds = (
     only ?? [
       restore,
@@ -107,6 +111,7 @@ export function planOf(seed: number, { only, also = [], without = [], engine }: 
       ...clients,
       ...returns,
       ...delays,
+      ...latePolicy,
       ...also,
     ]
   ).filter((name) => !without.includes(name));
@@ -119,7 +124,7 @@ export function planOf(seed: number, { only, also = [], without = [], engine }: 
     hasTls: happens(kinds.includes('addRoles') || kinds.includes('enableUsers') ? 0.8 : 0) || hasClients,
     hasSmallQuota: happens(kinds.includes('writeMuch') ? 0.7 : 0) || isFilled,
     hasWindow: happens(kinds.includes('updateOperator') ? 0.7 : 0),
-    hasChanges: kinds.some((name) => name in changesDeeds),
+    hasChanges: kinds.some((name) => name in changesDeeds || name === 'applyPolicyLate'),
     ...(isFilled && { quotaPolicy: kinds.length === 1 ? 'Alone' : 'AmongOthers' }),
     ...(kinds.includes('applyAgain') && { autoRestore: happens(0.75) ? 'Automatic' : 'Confirm' }),
     ...(hasClients && { hasClients }),

@@ -7,7 +7,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "814"
+    raftsman.dev/extent: "816"
 spec:
   group: raftsman.dev
   names:
@@ -2663,16 +2663,16 @@ spec:
                               message: spec.bootstrap.restore.changes must have no line breaks, and no part that is . or ..
                 autoRestore:
                   description: "The store that gives this cluster its data back when it is created again without disks. It has no effect
-                    on a cluster that has started, or that has spec.bootstrap. Default: if the stores of its policies
-                    have backups of it, a new cluster waits until you restore one, or set the annotation
-                    raftsman.dev/accept-loss=all."
+                    on a cluster that has started, or that has spec.bootstrap. Default: if a store of its namespace has
+                    backups of it, a new cluster waits until you restore one, or accept their loss."
                   type: object
                   required:
                     - storeName
                   properties:
                     storeName:
                       description: The RaftSnapshotStore in which the operator looks for backups with the name of this cluster. It also looks
-                        in the stores in which its policies keep snapshots or copies.
+                        in the stores in which its policies keep snapshots or copies. It only offers a backup from
+                        another store of the namespace.
                       type: string
                       minLength: 1
                       maxLength: 253
@@ -2689,8 +2689,8 @@ spec:
                         - Confirm
                       default: Automatic
                     whenEmpty:
-                      description: "What happens if no store has a backup. Start starts the cluster empty. With Wait, no member starts: set it
-                        once the cluster has a backup. Default: Start."
+                      description: "What happens if no store has a backup. Start starts the cluster empty, unless the seed of the CA shows an
+                        earlier cluster. With Wait, no member starts. Default: Start."
                       type: string
                       enum:
                         - Start
@@ -3836,6 +3836,16 @@ spec:
                       description: The time when the status first asked you to choose the data.
                       type: string
                       format: date-time
+                    offeredStores:
+                      description: Stores that no policy names, and that had a backup when the status asked you.
+                      type: array
+                      maxItems: 64
+                      x-kubernetes-list-type: atomic
+                      items:
+                        type: string
+                        minLength: 1
+                        maxLength: 253
+                        pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                     restoreName:
                       description: The last RaftRestore for the first data. Once it is set, the operator creates none.
                       type: string

@@ -7,7 +7,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "753"
+    raftsman.dev/extent: "756"
 spec:
   group: raftsman.dev
   names:
@@ -3567,6 +3567,22 @@ spec:
                   format: int64
                   minimum: 0
                   maximum: 9007199254740991
+                renewed:
+                  description: What applications must read again, after a restore that has brought a lost cluster back.
+                  type: object
+                  required:
+                    - ca
+                    - users
+                  properties:
+                    ca:
+                      description: Whether it has another CA than the lost cluster.
+                      type: boolean
+                    users:
+                      description: The number of its RaftClients that are younger than the data.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
                 sending:
                   description: The progress of a restore into Vault, Nomad or Consul.
                   type: object

@@ -64,8 +64,9 @@ spec:
             finished."
         - name: Problem
           type: string
-          jsonPath: .status.conditions[?(@.type=="Stored")].reason
-          description: Set if the archive is missing, cold or of a wrong size, or if its store refuses to tell.
+          jsonPath: .status.conditions[?(@.status=="False")].reason
+          description: Why it has failed, or why its archive is of no use, as when it is missing, cold or without its encryption
+            key.
         - name: Copy-Of
           type: string
           jsonPath: .spec.copyOf

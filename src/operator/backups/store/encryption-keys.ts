@@ -6,6 +6,7 @@ import type { KubeClient } from '../../../kube/contract.ts';
 import { secrets } from '../../../kube/kinds.ts';
 import type { Live } from '../../../kube/objects.ts';
 import type { Reference } from '../../resources/stores/secret-references.ts';
+import { SAVED_SECRETS } from '../../resources/stores/store-readiness.ts';
 import type { StoreFinding } from './store-plan.ts';
 
 export function listKeySecrets({ metadata: { namespace = '' }, spec }: Live<RaftSnapshotStore>): readonly Reference[] {
@@ -22,10 +23,11 @@ export async function readKeys(
   return secret && new Map(Object.entries(secret.data ?? {}).map(([id, text]) => [id, Buffer.from(text, 'base64')]));
 }
 
-/** Undefined if there is a key for new archives. */
+/** Undefined if there is a key for new archives. `hadCluster`: whether an earlier cluster may need the old key. */
 export async function findLackOfKey(
   client: KubeClient,
   store: Live<RaftSnapshotStore>,
+  hadCluster: () => Promise<boolean>,
   signal: AbortSignal,
 ): Promise<Extract<StoreFinding, { readonly kind: 'refused' }> | undefined> {
   const { namespace = '' } = store.metadata;
@@ -36,13 +38,13 @@ export async function findLackOfKey(
   const ids = [...(secret?.keys() ?? [])];
   const refuse = (message: string) => ({ kind: 'refused', code: 'STORE_KEY_ABSENT', message }) as const;
   const make = (id: string) => newKeyIn(`${name} --namespace ${namespace}`, secret && ids, id);
-  const fresh = keyId ?? 'first';
-  if (!secret)
-    return refuse(
-      `spec.encryption.secretName: Secret "${name}" does not exist. If archives are encrypted with its keys, put it back. If not, create it: ${make(fresh)}`,
-    );
-  if (ids.length === 0)
-    return refuse(`spec.encryption.secretName: Secret "${name}" has no key in it. Add one: ${make(fresh)}`);
+  if (!secret || ids.length === 0) {
+    const lack = `spec.encryption.secretName: Secret "${name}" ${secret ? 'has no key in it' : 'does not exist'}`;
+    const other = (await hadCluster())
+      ? 'A new key would not open the archives of an earlier cluster'
+      : `Only if it never had a key, create one: ${make(keyId ?? 'first')}`;
+    return refuse(`${lack}. Put it back from ${SAVED_SECRETS}. ${other}`);
+  }
   if (keyId !== undefined && !ids.includes(keyId))
     return refuse(
       `spec.encryption.keyId: Secret "${name}" has no key ${keyId}: add it, or name one of ${ids.slice(0, 5).join(', ')}`,

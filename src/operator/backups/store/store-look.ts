@@ -15,6 +15,7 @@ import type { Dependencies } from '../../resources/dependencies.ts';
 import { CLUSTER } from '../../resources/labels.ts';
 import { describeStoreAccess, readAccessMode, trustOf } from '../../resources/stores/store-access.ts';
 import { messageOf } from '../../runtime/event-words.ts';
+import { showsEarlierCluster } from './earlier-cluster.ts';
 import { findLackOfKey } from './encryption-keys.ts';
 import { isSettled } from './store-check.ts';
 import { judgeSecret, labelLine, type StoreSecrets } from './store-credentials.ts';
@@ -40,7 +41,8 @@ export async function lookAt(
   signal: AbortSignal,
   last?: StoreFinding,
 ): Promise<StoreFinding> {
-  const lacking = await findLackOfKey(deps.client, store, signal);
+  const hadCluster = () => showsEarlierCluster(deps, store, () => openBucket(deps, store, allowed, signal), signal);
+  const lacking = await findLackOfKey(deps.client, store, hadCluster, signal);
   const { claim } = describeStoreAccess(store.spec);
   if (claim === undefined) return lacking ?? lookAtSecret(deps, store, allowed, signal, last);
   const found = await lookAtClaim(deps, store, claim, signal);

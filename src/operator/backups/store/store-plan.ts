@@ -26,6 +26,7 @@ import {
   asChecked,
   isReadable,
   NOT_CHECKED,
+  SAVED_SECRETS,
   SPEC_NOT_KNOWN,
   TRIAL_FAILED,
   whyUnprotected,
@@ -319,7 +320,7 @@ function verdict(finding: StoreFinding, store: RaftSnapshotStore, trial: StoreTr
     case 'secretMissing':
       return no(
         'SecretNotFound',
-        `${field}.credentialsSecret.name: Secret "${finding.secret}" does not exist: create it, and the store becomes ready by itself`,
+        `${field}.credentialsSecret.name: Secret "${finding.secret}" does not exist. Put it back from ${SAVED_SECRETS}, or create it. The store then becomes ready by itself`,
       );
     case 'secretKeyMissing':
       return no(

@@ -109,7 +109,7 @@ export function clusterController(deps: Dependencies): ClusterController {
     memories.set(key, memory);
     const seen = await observeCluster(deps, polls, memory, cluster, context.signal);
     if (seen === undefined) return {};
-    const remembered = { deletedIds: deleted.idsOf(key), policiesDueInMs: sights.policiesDueInMs(key) };
+    const remembered = { deleted, sights };
     const backups = await observeBackups(deps, seen.cluster, seen.children.statefulSet, remembered, context.signal);
     const jobPods = backups?.jobPods ?? seen.serving?.pods ?? [];
     const idle = withoutPods([...(backups?.jobs ?? []), ...(seen.serving?.jobs ?? [])], jobPods);
@@ -176,9 +176,7 @@ function watchesOf({ namespace, views, clock }: Dependencies): Watch[] {
   };
   const awaitsAnswer = (cluster: RaftCluster | undefined, store: RaftSnapshotStore) => {
     const { firstStart } = cluster?.status ?? {};
-    return (
-      cluster !== undefined && (awaitsData(cluster) || (firstStart !== undefined && !hasAnswered(firstStart, store)))
-    );
+    return firstStart !== undefined && !hasAnswered(firstStart, store);
   };
   const listAsking = (store: RaftSnapshotStore) =>
     views.policies.cache
@@ -201,6 +199,7 @@ function watchesOf({ namespace, views, clock }: Dependencies): Watch[] {
       selector: own,
       keys: (store) => [
         ...views.clusters.cache.byIndex('store', keyOf(store)).map((cluster) => keyOf(cluster)),
+        ...views.clusters.cache.byIndex('awaitsData', store.metadata.namespace ?? '').map((cluster) => keyOf(cluster)),
         ...listAsking(store),
       ],
       changed: changesUse,

@@ -7,16 +7,17 @@ import { kubectlCommand, namedAs } from '../cluster-state.ts';
 import type { Cause } from '../finding.ts';
 
 /**
- * The words and commands of a condition. Such a command may delete or restore. Of several, the last is the safe one.
+ * The words and commands of a condition. Such a command may delete or restore. Of choices, which have words, the first
+ * is the safe one. Other commands lead up to the last.
  */
 export function readCondition(cluster: AnyCluster, { type, message }: Pick<Condition, 'type' | 'message'>) {
   const { words, steps = [] } = findAdvice(cluster, type);
-  const last = steps.at(-1);
-  if (words === undefined || last === undefined) return { message };
-  const choices = steps.slice(0, -1).map(({ command }) => command);
+  const main = steps[0]?.words ? steps[0] : steps.at(-1);
+  if (words === undefined || main === undefined) return { message };
+  const choices = steps.filter((step) => step !== main).map(({ command }) => command);
   return {
     message: `${words}:`,
-    command: last.command,
+    command: main.command,
     needsWords: true,
     ...(choices.length > 0 && { choices, steps }),
   };

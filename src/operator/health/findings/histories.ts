@@ -31,8 +31,8 @@ export const missedData = defineTrouble({
       command,
       choices: [accept],
       steps: [
-        { words: 'To accept the loss instead:', command: accept },
         { words: 'To restore now:', command },
+        { words: 'To accept the loss instead:', command: accept },
       ],
       needsWords: true,
     };

@@ -1,4 +1,5 @@
 /** What a RaftCluster's status says of its snapshots, and of the policies that take them. */
+
 import type { AnyCluster, RaftClusterStatus } from '../../../api/cluster.ts';
 import { type Explanation, findCondition, type Observation } from '../../../api/conditions.ts';
 import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
@@ -7,6 +8,7 @@ import { timestamp } from '../../../api/timestamp.ts';
 import { givenUpBy, restoresOf } from '../../../base/given-up.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { latestDue, nextAfter, readSchedule, ScheduleError } from '../../schedule/index.ts';
+import { TAKEN_AT } from '../labels.ts';
 import { STORE_READ_ONLY } from '../stores/store-readiness.ts';
 import { describeState, findRestorable, newestFirst, usesOf } from './restorable.ts';
 
@@ -170,3 +172,7 @@ export function troubleOf({ status }: Pick<RaftSnapshotPolicy, 'status'>): Expla
     message: `no snapshot yet: ${ready?.message ?? 'the operator has not looked at the policy yet'}`,
   };
 }
+
+/** The time of its data: it has all writes from before then. */
+export const takenAt = ({ metadata, status }: RaftSnapshot): number =>
+  Date.parse(metadata.annotations?.[TAKEN_AT] ?? '') || Date.parse(status?.startTime ?? '');

@@ -16,7 +16,7 @@ export const advise = (words: string, ...commands: readonly string[]): Advised =
 
 export type Step = NonNullable<Advice['steps']>[number];
 
-/** Screens with room for one command show the last, so that one never gives up data. */
+/** Screens with room for one command show the first, so that one never gives up data. */
 export function offerSteps(why: string, steps: readonly Step[]): Advised {
   const sentences = steps.map(({ words, command }, at) =>
     at === steps.length - 1 ? `${words} ${command}` : `${words} "${command}"`,

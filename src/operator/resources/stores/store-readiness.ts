@@ -149,6 +149,12 @@ export function changesUse(before: RaftSnapshotStore, after: RaftSnapshotStore):
   return summarize(before) !== summarize(after);
 }
 
+export const SAVED_SECRETS = 'the file that "kubectl raftsman save-secrets" wrote';
+
+/** Whether the Secret with its credentials, or its encryption key, is missing. */
+export const lacksSecret = (status: RaftSnapshotStore['status']): boolean =>
+  ['SecretNotFound', 'EncryptionKeyNotFound'].includes(findCondition(status?.conditions, 'Ready')?.reason ?? '');
+
 /** Whether the store has no room left. It is checked again when an archive was deleted. */
 export function isFull({ status }: RaftSnapshotStore): boolean {
   return findCondition(status?.conditions, 'Ready')?.reason === 'Full';

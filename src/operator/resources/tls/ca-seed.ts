@@ -4,9 +4,9 @@
  */
 import type { RaftCluster } from '../../../api/cluster.ts';
 import type { Secret } from '../../../kube/kinds.ts';
-import { keyOf } from '../../../kube/objects.ts';
+import { keyOf, type Live } from '../../../kube/objects.ts';
 import { isOrphan } from '../../runtime/adoption.ts';
-import { same } from '../../runtime/manifests.ts';
+import { hashOf, same } from '../../runtime/manifests.ts';
 import { CA_GENERATION, CA_OF, CA_SINCE, clusterMarks, KEPT, ownerlessLabels } from '../labels.ts';
 import { secretNames } from './certificates.ts';
 
@@ -17,12 +17,20 @@ export const seedNameOf = ({ metadata, spec }: RaftCluster): string =>
 export const dataOutlive = ({ spec }: RaftCluster): boolean =>
   spec.storage.retention.whenDeleted === 'Retain' || spec.autoRestore !== undefined;
 
+/** Before the cluster has formed, its own CA may still give way to a seed. */
+export const wantsCopy = (cluster: RaftCluster): boolean =>
+  cluster.status?.formed === true && dataOutlive(cluster) && cluster.spec.tls.managed.seedSecret === undefined;
+
 /** Whether the operator may write this Secret. A saved copy that is applied again is the operator's too. */
 export function isOwnSeed({ metadata, spec }: RaftCluster, secret: Secret): boolean {
   const { name } = secret.metadata;
   if (name !== secretNames.seed(metadata.name) || name === spec.tls.managed.seedSecret) return false;
   return isOrphan(secret, clusterMarks(metadata.name));
 }
+
+/** With the CA of production, a clone's certificates would open production too. */
+export const isSeedOfName = (cluster: RaftCluster, { metadata }: Secret): boolean =>
+  (metadata.annotations?.[CA_OF] ?? keyOf(cluster)) === keyOf(cluster);
 
 /**
  * The certificates and keys of CAs in a Secret, in Base64. Secret stores and editors change the ends of lines, so these
@@ -55,3 +63,15 @@ export function copyOf(cluster: RaftCluster, { data = {}, metadata: { annotation
     data,
   };
 }
+
+/**
+ * On `<cluster>-ca`: the UID of the cluster at whose first start it was written, and a hash of its seed. A CA that has
+ * come back from a backup has another UID, so no seed replaces it.
+ */
+export const FIRST_START = 'raftsman.dev/ca-first-start';
+
+export const markFirstStart = ({ metadata }: Live<RaftCluster>, seed?: Secret): string =>
+  `${metadata.uid}/${seed ? hashOf(readCaFiles(seed)) : ''}`;
+
+export const hasNewCa = (cluster: Live<RaftCluster>, authority: Secret | undefined): boolean =>
+  authority?.metadata.annotations?.[FIRST_START] === markFirstStart(cluster);

@@ -12,9 +12,9 @@ import { capitalize } from '../../../base/capitalize.ts';
 import { OPERATOR_USER } from '../../../engines/engine.ts';
 import { lettingIn } from '../../../engines/missing-rights.ts';
 import { profileOf } from '../../../engines/register.ts';
-import type { Live } from '../../../kube/objects.ts';
-import { ownedBy } from '../../../kube/objects.ts';
+import { keyOf, type Live, ownedBy } from '../../../kube/objects.ts';
 import type { ManifestOf } from '../../../kube/shapes.ts';
+import { describeRenewed, findDataTime } from '../../health/restore-words.ts';
 import { adviseRestart, nameClients } from '../../resources/clients/affected-clients.ts';
 import { isRunReason } from '../../resources/conditions/run-reasons.ts';
 import { expiries } from '../../resources/jobs/job-state.ts';
@@ -242,6 +242,7 @@ function proveWrite(observed: NewClusterObserved, archive: Archive, target: Live
   if (write?.taken) {
     // RaftClients of a new cluster may have used a lost one of the same name.
     const names = nameClients(target.status?.clients);
+    const renewed = findRenewed(observed, archive, target);
     const message = [
       ...describeOutcome(observed, keys),
       `${capitalize(holds)}, and it takes writes`,
@@ -249,10 +250,12 @@ function proveWrite(observed: NewClusterObserved, archive: Archive, target: Live
       ...describeAppliedChanges(archive),
       ...(archive.changes ? ['Users and roles are those of the archive'] : []),
       ...describeEndedKeys(endedKeys, chooseLeaseEnds(target.spec)),
+      ...describeRenewed(renewed),
       ...(names === '' ? [] : [adviseRestart(names)]),
     ].join('. ');
     const status = restoreStatus(restore, [{ type: 'Complete', status: 'True', reason: 'Succeeded', message }], now, {
       ...facts,
+      renewed,
       completed: true,
       percent: 100,
     });
@@ -277,6 +280,17 @@ function proveWrite(observed: NewClusterObserved, archive: Archive, target: Live
   const cure = shutOut(target)?.message ?? (alarms.join('; ') || 'See its conditions and the logs of its members');
   const message = `${holds}, but it takes no writes: ${write.error}. ${cure}. The restore is complete as soon as a write goes through`;
   return { ...planWait(observed, 'WritesRefused', message, now, going), requeueAfterMs: LOOK_AGAIN_MS };
+}
+
+/** A clone has had no applications. A RaftClient that was created again has another user, since its UID names that. */
+function findRenewed(
+  { restore, inStore = [], hasNewCa: ca = false, targetClients = [] }: NewClusterObserved,
+  { key = '' }: Archive,
+  target: RaftCluster,
+): RaftRestoreStatus['renewed'] {
+  const dataAt = Date.parse(findDataTime(restore, inStore) ?? '');
+  const users = targetClients.filter(({ metadata }) => !(Date.parse(metadata.creationTimestamp) <= dataAt)).length;
+  return key.startsWith(`${keyOf(target)}/`) && (ca || users > 0) ? { ca, users } : undefined;
 }
 
 export type MemberComparison =

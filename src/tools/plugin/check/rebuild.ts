@@ -1,38 +1,53 @@
 /** What `spec.autoRestore` would do if the cluster were lost now, and its files applied again. */
 
-import type { RaftCluster } from '../../../api/cluster.ts';
+import type { AnyCluster, RaftCluster } from '../../../api/cluster.ts';
 import { raftSnapshotPolicy, raftSnapshotStore } from '../../../api/kinds.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { FoundBackups } from '../../../archives/contract/found-backups.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { kubectlCommand, pluginCommand } from '../../../operator/health/cluster-state.ts';
-import { takenAt } from '../../../operator/health/lost-histories.ts';
+import type { Run } from '../../../operator/health/run-state.ts';
 import { fromNow } from '../../../operator/health/time-words.ts';
 import {
   type Choice,
   type ChosenBackup,
   chooseBackup,
+  expectsData,
   type StoreAnswer,
   toAnswer,
+  toFound,
 } from '../../../operator/rebuild/choose-backup.ts';
-import { listSearchedStores, type SearchedStore } from '../../../operator/rebuild/searched-stores.ts';
-import { isRestored } from '../../../operator/resources/backups/cluster-backups.ts';
+import { isNamed, listSearchedStores, type SearchedStore } from '../../../operator/rebuild/searched-stores.ts';
+import { isRestored, takenAt } from '../../../operator/resources/backups/cluster-backups.ts';
 import { judgeArchive, lacksKey, newestFirst, usesWithKey } from '../../../operator/resources/backups/restorable.ts';
 import { ACCEPT_LOSS, ANY_LOSS, acceptsAnyLoss } from '../../../operator/resources/labels.ts';
 import { sizeMember } from '../../../operator/resources/pods/sizing.ts';
 import { fitsNewDisks } from '../../../operator/resources/space/restore-disk.ts';
 import { asChecked, storeFor } from '../../../operator/resources/stores/store-readiness.ts';
+import { wantsCopy } from '../../../operator/resources/tls/ca-seed.ts';
 import { formatSize } from '../../../operator/resources/words/units.ts';
 import { type CheckFacts, type CheckFinding, findMissingRight, joinNames } from './finding.ts';
 import { checkStores } from './upkeep.ts';
 
-export const listRebuildStores = (cluster: RaftCluster, { policies }: CheckFacts['around']): SearchedStore[] =>
+export const listRebuildStores = (
+  cluster: RaftCluster,
+  { policies, stores, runs }: CheckFacts['around'],
+): SearchedStore[] =>
   cluster.spec.autoRestore === undefined
     ? []
     : listSearchedStores(
         cluster,
         policies.filter((policy) => policy.kind === 'RaftSnapshotPolicy'),
+        // Reading all unnamed stores would take long.
+        stores
+          .map(({ metadata }) => metadata.name)
+          .filter((name) => runs.some((run) => isSnapshotIn(run, cluster, name))),
       );
+
+const isSnapshotIn = (run: Run, { metadata }: AnyCluster, storeName: string): run is Live<RaftSnapshot> =>
+  run.kind === 'RaftSnapshot' && run.spec.clusterName === metadata.name && run.spec.storeName === storeName;
+
+const hasSeed = (cluster: RaftCluster): boolean => cluster.spec.tls.mode === 'Managed' && wantsCopy(cluster);
 
 export function checkRebuild(facts: CheckFacts, cluster: RaftCluster): CheckFinding | undefined {
   if (acceptsAnyLoss(cluster) && !cluster.spec.bootstrap) return describeAcceptedLoss(facts, cluster);
@@ -45,13 +60,13 @@ export function checkRebuild(facts: CheckFacts, cluster: RaftCluster): CheckFind
   const ask = (asRestored: boolean) =>
     listRebuildStores(cluster, facts.around).flatMap((asked) => listAnswers(facts, asked, asRestored));
   const answers = ask(isRestored(cluster));
-  const choice = chooseBackup(answers, cluster);
-  const finding = describeChoice(facts, cluster, choice);
+  const choice = chooseBackup(answers, cluster, hasSeed(cluster));
+  const finding = describeChoice(facts, cluster, choice, answers);
   const unread = new Set(answers.flatMap(({ name, found }) => (found && !facts.backups?.has(name) ? name : [])));
   if (unread.size === 0 || choice.kind === 'Silent') return finding;
   const notRead = describeUnread(facts, [...unread]);
   // A RaftCluster that was created again, or has lost its status, does not know of its restore. Only the archives do.
-  if (choice.kind === 'Unclear' && chooseBackup(ask(true), cluster).kind !== 'Unclear') {
+  if (choice.kind === 'Unclear' && chooseBackup(ask(true), cluster, hasSeed(cluster)).kind !== 'Unclear') {
     const message = `the operator's records do not say whether the newest backups continue the older ones, and ${notRead}`;
     return { result: 'Unknown', message, command: finding.command };
   }
@@ -105,10 +120,8 @@ function listAnswers(facts: CheckFacts, asked: SearchedStore, asRestored: boolea
 /** One answer for each snapshot and for the changes, since no survey has compared their histories. */
 function listRecorded({ cluster, around }: CheckFacts, storeName: string, asRestored: boolean): FoundBackups[] {
   const snapshots = around.runs
-    .filter(
-      (run): run is RaftSnapshot =>
-        run.kind === 'RaftSnapshot' && run.spec.storeName === storeName && usesWithKey(run).restores,
-    )
+    .filter((run) => isSnapshotIn(run, cluster, storeName))
+    .filter((snapshot) => usesWithKey(snapshot).restores)
     .map((snapshot) => ({ ...snapshot.status, time: takenAt(snapshot) }));
   const changes = around.policies.flatMap((policy) => {
     const {
@@ -120,15 +133,16 @@ function listRecorded({ cluster, around }: CheckFacts, storeName: string, asRest
     return anyMomentSince ? [{ clusterId, revision, time: Date.parse(safeUntil) }] : [];
   });
   const descent = { createdAt: Date.parse(cluster.metadata.creationTimestamp ?? ''), isRestored: asRestored };
-  const found = [...snapshots, ...changes].flatMap(({ clusterId, revision = 1, time }): FoundBackups[] => {
-    if (clusterId === undefined || Number.isNaN(time)) return [];
-    const spans = [{ id: clusterId, from: time, until: time, revision, ...descent }];
-    return [{ kind: 'One', clusterId, writtenAt: time, datedAt: time, spans }];
-  });
+  const found = [...snapshots, ...changes].flatMap((record) => toFound(record, descent) ?? []);
   return found.length > 0 ? found : [{ kind: 'None' }];
 }
 
-function describeChoice(facts: CheckFacts, cluster: RaftCluster, choice: Choice): CheckFinding {
+function describeChoice(
+  facts: CheckFacts,
+  cluster: RaftCluster,
+  choice: Choice,
+  answers: readonly StoreAnswer[],
+): CheckFinding {
   switch (choice.kind) {
     case 'Looking':
       return { result: 'Unknown', message: `store ${choice.storeName} has not answered` };
@@ -147,7 +161,7 @@ function describeChoice(facts: CheckFacts, cluster: RaftCluster, choice: Choice)
         command: pluginCommand('snapshots', facts.details),
       };
     case 'Empty': {
-      const outcome = cluster.spec.autoRestore?.whenEmpty === 'Wait' ? 'wait' : 'start empty';
+      const outcome = expectsData(cluster, hasSeed(cluster)) ? 'wait' : 'start empty';
       return {
         result: 'Problem',
         message: `it would ${outcome}: none of its stores has a backup`,
@@ -155,23 +169,26 @@ function describeChoice(facts: CheckFacts, cluster: RaftCluster, choice: Choice)
       };
     }
     case 'Restore':
-      return describeRestore(facts, cluster, choice, choice.passedOver);
+      return answers.some((answer) => answer.name === choice.storeName && isNamed(answer))
+        ? describeRestore(facts, cluster, choice, choice.passedOver.filter(isNamed))
+        : {
+            result: 'Note',
+            message: `it would wait for your choice: store ${choice.storeName} has the newest data, but no policy names it`,
+          };
   }
 }
 
 function describeRestore(
   facts: CheckFacts,
-  { spec, status }: RaftCluster,
+  cluster: RaftCluster,
   { storeName, found, history }: ChosenBackup,
   passedOver: readonly StoreAnswer[],
 ): CheckFinding {
   const { now, details } = facts;
+  const { spec, status } = cluster;
   const [newest] = facts.around.runs
-    .filter((run) => run.kind === 'RaftSnapshot')
-    .filter(
-      (snapshot) =>
-        snapshot.spec.clusterName === details.name && snapshot.spec.storeName === storeName && judgeArchive(snapshot),
-    )
+    .filter((run) => isSnapshotIn(run, cluster, storeName))
+    .filter(judgeArchive)
     .sort(newestFirst);
   if (newest && lacksKey(newest))
     return {
@@ -194,7 +211,7 @@ function describeRestore(
   const [silent] = passedOver;
   if (silent)
     return { result: 'Note', message: `${message}, without an answer from ${describeSilence(facts, silent)}` };
-  if (spec.autoRestore?.whenEmpty === 'Wait') return { result: 'Good', message };
+  if (expectsData(cluster, hasSeed(cluster))) return { result: 'Good', message };
   const advice =
     'with a wrong bucket or prefix, it would start empty. Set spec.autoRestore.whenEmpty: Wait in your manifest';
   return { result: 'Note', message, advice };

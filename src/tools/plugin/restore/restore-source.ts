@@ -11,9 +11,9 @@ import { DAMAGED_WORDS, OUTVOTED_WORDS } from '../../../archives/stores/judge-us
 import { capitalize } from '../../../base/capitalize.ts';
 import { findLastMoment } from '../../../operator/health/changes-words.ts';
 import { describeKeyDrops } from '../../../operator/health/key-drop-words.ts';
-import { takenAt } from '../../../operator/health/lost-histories.ts';
 import { snapshotRows } from '../../../operator/health/rows.ts';
 import type { ChangesRow } from '../../../operator/health/shown.ts';
+import { takenAt } from '../../../operator/resources/backups/cluster-backups.ts';
 import { isAbsent, isDamaged, isOutvoted, isSound } from '../../../operator/resources/backups/restorable.ts';
 import { describeDropBefore } from '../../../operator/resources/key-drops/drop-before.ts';
 import { listReportedDrops } from '../../../operator/resources/key-drops/holds.ts';

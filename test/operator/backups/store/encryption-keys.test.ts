@@ -24,8 +24,15 @@ test.each([
     const secret = ids && { metadata: meta('keys'), data: data(...ids) };
     const client = { find: async () => secret } as unknown as KubeClient;
     const store = storeOf('s', null, { volume: { claimName: 'c' }, encryption: { secretName: 'keys', keyId } });
-    const found = await findLackOfKey(client, store, new AbortController().signal);
+    const found = await findLackOfKey(client, store, async () => false, new AbortController().signal);
     if (words === undefined) expect(found).toBeUndefined();
     else expect(found).toMatchObject({ code: 'STORE_KEY_ABSENT', message: expect.stringContaining(words) });
   },
 );
+
+test.each([false, true])('the saved Secrets come before a new key. With an earlier cluster: %s', async (had) => {
+  const client = { find: async () => undefined } as unknown as KubeClient;
+  const store = storeOf('s', null, { volume: { claimName: 'c' }, encryption: { secretName: 'keys' } });
+  const { message } = (await findLackOfKey(client, store, async () => had, new AbortController().signal))!;
+  expect(message.match(/save-secrets|openssl/g)).toEqual(had ? ['save-secrets'] : ['save-secrets', 'openssl']);
+});

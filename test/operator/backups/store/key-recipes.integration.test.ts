@@ -35,8 +35,11 @@ async function begin(name: string, keyId?: string) {
     readKeys: async () => (await server.client.find(secrets, { namespace, name: 'archive-keys' }))?.data,
     async findLack() {
       const store = await server.client.find(kinds.store, { namespace, name: 'backups' });
-      return ((await findLackOfKey(server.client, store!, new AbortController().signal)) as { message?: string })
-        ?.message;
+      return (
+        (await findLackOfKey(server.client, store!, async () => false, new AbortController().signal)) as {
+          message?: string;
+        }
+      )?.message;
     },
   };
 }

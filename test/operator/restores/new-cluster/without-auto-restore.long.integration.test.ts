@@ -83,11 +83,25 @@ test.concurrent('a policy with a selector counts while no operator runs, and the
     expect([await everythingOf(ground, 'c-0'), await listRestores(ground)]).toEqual([{}, []]);
   }));
 
-test.concurrent('a policy that comes too late reports the missed data, and the printed restore brings them back', () =>
-  server.on('late', async (ground) => {
+test.concurrent('a cluster that comes long before its policy waits, and the printed restore brings the keys back', () =>
+  server.on('unnamed', async (ground) => {
     const data = await loseAllButStore(ground);
     await ground.create(kinds.cluster, 'c', roomy);
+    await waits(ground, 'BackupFound');
+    await typePrinted(ground, 'kubectl raftsman restore');
+    await ready(ground);
+    expect(await everythingOf(ground, 'c-0')).toEqual(data);
+  }));
+
+test.concurrent('a store that comes too late reports the missed data, and the printed restore brings them back', () =>
+  server.on('late', async (ground) => {
+    const data = await loseAllButStore(ground);
+    const { spec } = (await ground.get(kinds.store, 's'))!;
+    await ground.client.delete(kinds.store, { namespace: ground.namespace, name: 's' });
+    await ground.until(kinds.store, 's', (left) => !left);
+    await ground.create(kinds.cluster, 'c', roomy);
     expect((await ready(ground)).status!.firstStart?.stores).toEqual([]);
+    await ground.create(kinds.store, 's', spec);
     await ground.create(kinds.policy, 'p', policy);
     const told = await ground.until(kinds.cluster, 'c', (cluster) => cluster?.status?.firstStart?.missed !== undefined);
     expect(told!.status!.health).toMatchObject({ state: 'NeedsYou', summary: 'A store has data that it lacks' });

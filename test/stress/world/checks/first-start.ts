@@ -2,7 +2,7 @@
 import { raftCluster, raftRestore, raftSnapshot, raftSnapshotPolicy } from '../../../../src/api/kinds.ts';
 import { persistentVolumeClaims } from '../../../../src/kube/kinds.ts';
 import { controllerOf } from '../../../../src/kube/objects.ts';
-import { acceptsAnyLoss } from '../../../../src/operator/resources/labels.ts';
+import { startsEmpty } from '../../../../src/operator/resources/labels.ts';
 import { type History, noWrites } from '../members/history.ts';
 import type { World } from '../world.ts';
 
@@ -48,8 +48,9 @@ export function checkFirstStarts(world: World): (history: History) => void {
     const newest = everSaved.slice(0, archivesBefore).findLastIndex(({ result }) => archives.has(result.key));
     const allowed = everSaved.filter(({ result }, at) => at >= newest || named.has(result.key));
     const isEmpty = hash === noWrites.hash;
+    const wasSilent = world.cluster()?.status?.firstStart?.stores.some(({ message }) => message);
     if (allowed.some(({ state }) => state.history.hash === hash)) story.reached.add('RaftCluster AutoRestored');
-    else if (!isEmpty || (newest >= 0 && isStoreNamed && !acceptsAnyLoss(world.cluster()!)))
+    else if (!isEmpty || (newest >= 0 && (isStoreNamed || !wasSilent) && !startsEmpty(world.cluster()!)))
       story.fail('backup-ignored', isEmpty ? 'it is empty' : 'it has other data', `revision ${revision}`);
   };
 }

@@ -6,7 +6,7 @@
 import { fillChangesDefaults, MARKER_MS } from '../../../../api/changes.ts';
 import type { RaftCluster, RaftClusterStatus } from '../../../../api/cluster.ts';
 import { findCondition, isTrue, upTo } from '../../../../api/conditions.ts';
-import type { FirstStart } from '../../../../api/first-start.ts';
+import { type FirstStart, MAX_SEARCHED_STORES } from '../../../../api/first-start.ts';
 import { type RaftRestore, toOrigin } from '../../../../api/restore.ts';
 import { timestamp } from '../../../../api/timestamp.ts';
 import { describeUnknownAt } from '../../../../api/unknown-fields.ts';
@@ -21,11 +21,14 @@ import {
 import {
   type ChosenBackup,
   chooseBackup,
+  expectsData,
+  hasWrites,
   MAX_OFFERS,
   type Offer,
   type SilentStore,
 } from '../../../rebuild/choose-backup.ts';
 import { recordAcceptedStart, recordStart, type Watch, watchForMissedData } from '../../../rebuild/missed-data.ts';
+import { isNamed } from '../../../rebuild/searched-stores.ts';
 import {
   createdAt,
   isRehearsal,
@@ -38,13 +41,13 @@ import { automaticName, automaticRestore } from '../../../resources/backups/firs
 import { type Advised, findAdvice } from '../../../resources/conditions/advice.ts';
 import type { Progress, ProgressReason } from '../../../resources/conditions/progress-reasons.ts';
 import type { JobAction } from '../../../resources/jobs/job-state.ts';
-import { acceptsAnyLoss } from '../../../resources/labels.ts';
+import { startsEmpty } from '../../../resources/labels.ts';
+import { secretNames } from '../../../resources/tls/certificates.ts';
 import { note, warning } from '../../../runtime/event-words.ts';
 import type { ClusterObserved } from '../cluster-observe.ts';
 import type { Blocked } from '../cluster-step.ts';
 import { listKeptDisks, type Ownership } from '../objects/cluster-ownership.ts';
-import type { BackupsObserved } from './observe-backups.ts';
-import { offerData, offerRepair, offerShortcut } from './questions.ts';
+import { offerData, offerRepair, offerShortcut, type Waiting } from './questions.ts';
 
 export type AutoRestoreAction =
   | JobAction
@@ -60,8 +63,6 @@ export interface AutoRestorePlan extends Omit<Watch, 'actions'> {
 
 /** `asks`: a RaftRestore that is created from now on is a person's answer. */
 type Step = Partial<AutoRestorePlan> & { readonly asks?: boolean };
-
-type Waiting = ClusterObserved & { readonly backups: BackupsObserved };
 
 /** For an upload, and for clocks that differ. */
 const MARGIN_MS = 50_000;
@@ -101,13 +102,13 @@ function chooseFirstData(waiting: Waiting, now: Date): AutoRestorePlan {
   const { cluster, backups } = waiting;
   const { autoRestore: record } = cluster.status ?? {};
   const actions = removeJobs(backups.jobs);
-  if (acceptsAnyLoss(cluster)) {
+  if (startsEmpty(cluster)) {
     const firstStart = recordAcceptedStart(cluster, now);
     return { firstStart, actions: [...actions, ...announce(cluster, firstStart)] };
   }
   const { asks, ...plan } = { actions, ...(followRestore(waiting) ?? lookForBackup(waiting, now)) };
   // Without a store, no data are on their way, so restores and screens treat it as any cluster that starts.
-  if (!plan.blocked || (backups.stores.length === 0 && !record && !plan.record)) return plan;
+  if (!plan.blocked || (backups.stores.length === 0 && !asks && !record && !plan.record)) return plan;
   const asked = asks && { askedTime: timestamp(now) };
   return { ...plan, blocked: { ...plan.blocked, recheck: true }, record: { ...asked, ...record, ...plan.record } };
 }
@@ -168,7 +169,19 @@ function followRestore(waiting: Waiting): Step | undefined {
 function lookForBackup(waiting: Waiting, now: Date): Step {
   const surveys = waiting.backups.stores.map((asked) => surveyStore(waiting, asked, now));
   const { actions = [], ...step } = awaitPolicies(waiting) ?? followChoice(waiting, surveys, now);
-  return { ...step, actions: [...actions, ...listActions(waiting.backups, surveys)] };
+  const dueInMs = waiting.backups.stores.flatMap((asked) => asked.dueInMs || []);
+  return {
+    ...(step.blocked && dueInMs.length > 0 && { recheckMs: Math.min(...dueInMs) }),
+    ...(step.asks && noteOffered(waiting.cluster, surveys)),
+    ...step,
+    actions: [...actions, ...listActions(waiting.backups, surveys)],
+  };
+}
+
+function noteOffered({ status }: RaftCluster, surveys: readonly Survey[]): Step | undefined {
+  const offered = surveys.filter((survey) => !isNamed(survey) && survey.found && 'spans' in survey.found);
+  if (offered.length === 0 && !status?.autoRestore?.offeredStores) return undefined;
+  return { record: { offeredStores: offered.slice(0, MAX_SEARCHED_STORES).map(({ name }) => name) } };
 }
 
 /** Objects that are applied together come in any order. The stores that are known already are asked meanwhile. */
@@ -179,7 +192,7 @@ function awaitPolicies({ backups: { policiesDueInMs } }: Waiting): Step | undefi
 }
 
 function followChoice(waiting: Waiting, surveys: readonly Survey[], now: Date): Step {
-  const choice = chooseBackup(surveys, waiting.cluster);
+  const choice = chooseBackup(surveys, waiting.cluster, waiting.backups.hasSeed === true);
   if (choice.kind === 'Looking') return { blocked: describeLooking(waiting, choice.storeName) };
   if (choice.kind === 'Silent') return waitForStore(waiting, choice.store, choice.offers);
   if (choice.kind === 'Empty') return startEmpty(waiting, surveys, now);
@@ -209,7 +222,7 @@ function waitForStore(waiting: Waiting, store: SilentStore, offers: readonly Off
       ? `no member starts until RaftSnapshotStore "${name}" tells whether it has a backup: ${cause}. The operator tries again`
       : `${cause}. No member starts until that store tells whether it has a backup, since ${field} names it`;
   const about = reason === 'StoreNotListed' ? undefined : `RaftSnapshotStore/${name}`;
-  if (offers.length === 0) return { blocked: toProgress(reason, offerRepair(waiting.cluster, why, store), about) };
+  if (offers.length === 0) return { blocked: toProgress(reason, offerRepair(waiting, why, store), about) };
   return askPerson(
     waiting,
     reason,
@@ -220,11 +233,17 @@ function waitForStore(waiting: Waiting, store: SilentStore, offers: readonly Off
 }
 
 function startEmpty(waiting: Waiting, surveys: readonly Survey[], now: Date): Step {
-  const { cluster } = waiting;
+  const { cluster, backups } = waiting;
   const firstStart = recordStart(cluster, surveys, undefined, now);
-  if (cluster.spec.autoRestore?.whenEmpty !== 'Wait') return { firstStart, actions: announce(cluster, firstStart) };
-  const why = `spec.autoRestore.whenEmpty is Wait, and there is no backup with data under this name in ${upTo(2048, describeSearch(firstStart))}. Check the name, the bucket and the prefix`;
-  return askPerson(waiting, 'NoBackupFound', why, []);
+  if (!expectsData(cluster, backups.hasSeed === true)) return { firstStart, actions: announce(cluster, firstStart) };
+  const cause = backups.hasSeed
+    ? `Secret "${secretNames.seed(cluster.metadata.name)}" shows that an earlier cluster had this name`
+    : 'spec.autoRestore.whenEmpty is Wait';
+  const search = upTo(2048, describeSearch(firstStart));
+  const lack = search
+    ? `there is no backup with data under this name in ${search}. Check the name, the bucket and the prefix`
+    : 'no store of this namespace shows a backup. If you have backups, apply their RaftSnapshotStore';
+  return askPerson(waiting, 'NoBackupFound', `${cause}, and ${lack}`, []);
 }
 
 /** Undefined if the restore may begin without a person. */
@@ -236,7 +255,14 @@ function waitForQuiet(
 ): Step | undefined {
   const { cluster, backups, policies } = waiting;
   const store = `RaftSnapshotStore "${storeName}"`;
-  const ask = (reason: ProgressReason, why: string) => askPerson(waiting, reason, why, [{ storeName }]);
+  const isUnnamed = !surveys.some((survey) => survey.name === storeName && isNamed(survey));
+  const older = surveys
+    .filter(
+      (survey) => isUnnamed && isNamed(survey) && survey.found?.kind === 'One' && survey.found.spans.some(hasWrites),
+    )
+    .slice(0, 1);
+  const offers = [{ storeName }, ...older.map(({ name }) => ({ storeName: name }))];
+  const ask = (reason: ProgressReason, why: string) => askPerson(waiting, reason, why, offers);
   // An idle cluster has the same revision in all its stores, but may still write to only one of them.
   const same = surveys.flatMap((survey) =>
     survey.found?.kind === 'One' && survey.found.clusterId === found.clusterId ? survey.found : [],
@@ -259,10 +285,11 @@ function waitForQuiet(
     needsQuiet && found && job && createdAt(job) < quietAt ? job : [],
   );
   const { autoRestore } = cluster.spec;
-  if (autoRestore === undefined || autoRestore.mode === 'Confirm') {
-    const cause = autoRestore ? 'spec.autoRestore.mode is Confirm' : 'it has no data yet';
+  if (autoRestore === undefined || autoRestore.mode === 'Confirm' || isUnnamed) {
+    const cause = autoRestore?.mode === 'Confirm' ? 'spec.autoRestore.mode is Confirm' : 'it has no data yet';
+    const unnamed = autoRestore && isUnnamed ? '. Neither spec.autoRestore nor a policy names that store' : '';
     const caution = tooEarly.length === 0 ? '' : '. Make sure that the cluster that wrote it has stopped';
-    return ask('BackupFound', `${cause}, and ${store} has a backup of this cluster until ${dated}${caution}`);
+    return ask('BackupFound', `${cause}, and ${store} has a backup of this cluster until ${dated}${unnamed}${caution}`);
   }
   if (backups.isFollowed) {
     const message =
@@ -316,7 +343,10 @@ function findUnfinishedDisks(waiting: Waiting): Progress | undefined {
   const left = listKeptDisks(waiting);
   if (left.length === 0) return undefined;
   const why = `an earlier cluster that never became ready has left PersistentVolumeClaims ${left.map(({ metadata }) => metadata.name).join(', ')}. To restore the backup, delete them`;
-  return { reason: 'DisksInUse', message: `${why}. To start on them, type "${startEmptyCommand(waiting.cluster)}"` };
+  return {
+    reason: 'DisksInUse',
+    message: `${why}. To start on them, and give up the backup's data, type "${startEmptyCommand(waiting.cluster)}"`,
+  };
 }
 
 const toProgress = (reason: ProgressReason, { message, advice }: Advised, about?: string): Progress => ({
@@ -326,11 +356,11 @@ const toProgress = (reason: ProgressReason, { message, advice }: Advised, about?
 });
 
 function askPerson(
-  { cluster }: Waiting,
+  waiting: Waiting,
   reason: ProgressReason,
   why: string,
   offers: readonly Offer[],
   about?: string,
 ): Step {
-  return { asks: true, blocked: toProgress(reason, offerData(cluster, why, offers), about) };
+  return { asks: true, blocked: toProgress(reason, offerData(waiting, why, offers), about) };
 }

@@ -1,17 +1,19 @@
 /** Observes what the choice of a cluster's first data needs, and remembers which clusters came and went here. */
-import type { RaftCluster } from '../../../../api/cluster.ts';
-import { raftSnapshotPolicy } from '../../../../api/kinds.ts';
+import { awaitsData, type RaftCluster } from '../../../../api/cluster.ts';
+import { raftSnapshotPolicy, raftSnapshotStore } from '../../../../api/kinds.ts';
 import type { RaftRestore } from '../../../../api/restore.ts';
 import type { Clock } from '../../../../base/clock.ts';
 import { HOUR_MS } from '../../../../base/time-units.ts';
-import type { Job, StatefulSet } from '../../../../kube/kinds.ts';
-import { controllerOf, type Key, keyBeside, keyOf, type Live } from '../../../../kube/objects.ts';
-import { listSearchedStores } from '../../../rebuild/searched-stores.ts';
+import { type Job, type Secret, type StatefulSet, secrets } from '../../../../kube/kinds.ts';
+import { controllerOf, type Key, keyBeside, keyOf, type Live, refOf } from '../../../../kube/objects.ts';
+import { isNamed, listSearchedStores } from '../../../rebuild/searched-stores.ts';
 import { type SurveysObserved, surveyName } from '../../../rebuild/survey-store.ts';
 import { automaticName } from '../../../resources/backups/first-data.ts';
 import type { Dependencies } from '../../../resources/dependencies.ts';
 import { isMember } from '../../../resources/labels.ts';
 import { podEnded } from '../../../resources/pods/pods.ts';
+import { isOwnSeed, isSeedOfName } from '../../../resources/tls/ca-seed.ts';
+import { secretNames } from '../../../resources/tls/certificates.ts';
 
 export interface BackupsObserved extends SurveysObserved {
   /** Those with this cluster's name as their target. */
@@ -22,6 +24,8 @@ export interface BackupsObserved extends SurveysObserved {
   readonly isFollowed: boolean;
   /** For so long, a policy that was applied together with the cluster may still come. */
   readonly policiesDueInMs?: number;
+  /** The operator has kept the CA of an earlier cluster with this name. */
+  readonly hasSeed?: boolean;
 }
 
 /** Undefined for a cluster that has got its first data without the operator's choice. */
@@ -29,7 +33,7 @@ export async function observeBackups(
   deps: Pick<Dependencies, 'client' | 'views'>,
   cluster: Live<RaftCluster>,
   statefulSet: Live<StatefulSet> | undefined,
-  { deletedIds, policiesDueInMs }: Required<Pick<BackupsObserved, 'deletedIds' | 'policiesDueInMs'>>,
+  { deleted, sights }: { readonly deleted: DeletedClusters; readonly sights: FirstSights },
   signal: AbortSignal,
 ): Promise<BackupsObserved | undefined> {
   const { views } = deps;
@@ -44,38 +48,63 @@ export async function observeBackups(
     spec.replicas > 0 &&
     !statefulSet?.spec.replicas &&
     status?.autoRestore?.restoreName === undefined;
-  // Objects are applied in any order, and the cache may lack a policy that names the store with the data.
-  const policies =
+  const policiesDueInMs = sights.policiesDueInMs(keyOf(cluster));
+  const { policies, stores, hasSeed } =
     mayChoose && policiesDueInMs === 0
-      ? (await deps.client.listAll(raftSnapshotPolicy, { namespace: metadata.namespace, signal })).items
-      : views.policies.cache.byIndex('cluster', keyOf(cluster));
+      ? await readNamespace(deps, cluster, signal)
+      : {
+          policies: views.policies.cache.byIndex('cluster', keyOf(cluster)),
+          stores: mayChoose ? views.stores.cache.byIndex('namespace', metadata.namespace ?? '') : [],
+          hasSeed: false,
+        };
+  const offered = (mayChoose && status?.autoRestore?.offeredStores) || [];
+  const others = [...stores.map(({ metadata }) => metadata.name), ...offered];
   const keys = new Set([
     keyBeside(cluster, name),
     ...views.restores.cache.byIndex('target', keyOf(cluster)).map(keyOf),
   ]);
   return {
-    stores: listSearchedStores(cluster, policies).map((store) => ({
+    stores: listSearchedStores(cluster, policies, others).map((store) => ({
       ...store,
+      dueInMs: isNamed(store) || status?.firstStart ? undefined : sights.answerDueInMs(cluster, store.name),
       store: views.stores.get(keyBeside(cluster, store.name)),
     })),
     jobs,
     jobPods: views.pods.byIndex('cluster', keyOf(cluster)).filter((pod) => !isMember(pod)),
     restores: [...keys].flatMap((key) => views.restores.get(key) ?? []),
-    deletedIds,
+    deletedIds: deleted.idsOf(keyOf(cluster)),
+    hasSeed,
     policiesDueInMs: status?.firstStart ? 0 : policiesDueInMs,
     isFollowed: !status?.formed && !views.pods.byIndex('follows', keyOf(cluster)).every(podEnded),
   };
 }
 
+/** Objects are applied in any order, and the caches may lack the one that leads to the data. */
+async function readNamespace(
+  { client }: Pick<Dependencies, 'client'>,
+  cluster: Live<RaftCluster>,
+  signal: AbortSignal,
+) {
+  const { name, namespace } = cluster.metadata;
+  const [policies, stores, seed] = await Promise.all([
+    client.listAll(raftSnapshotPolicy, { namespace, signal }),
+    client.listAll(raftSnapshotStore, { namespace, signal }),
+    client.find<Secret>(secrets, refOf(keyBeside(cluster, secretNames.seed(name))), { signal }),
+  ]);
+  const hasSeed = seed !== undefined && isOwnSeed(cluster, seed) && isSeedOfName(cluster, seed);
+  return { policies: policies.items, stores: stores.items, hasSeed };
+}
+
 const POLICIES_WITHIN_MS = 2_000;
+const UNNAMED_WITHIN_MS = 30_000;
 
 /**
- * Counts the time for policies from the operator's first sight of a cluster. `creationTimestamp` has only whole
- * seconds, and the operator's clock may differ from the API server's.
+ * Counts the time for policies from the operator's first sight of a cluster, and that for an unnamed store from its
+ * first question. `creationTimestamp` has only whole seconds, and the API server's clock may differ.
  */
 export class FirstSights {
   readonly #clock: Pick<Clock, 'monotonic'>;
-  readonly #seen = new Map<Key, { readonly uid: string; readonly at: number }>();
+  readonly #seen = new Map<Key, { readonly uid: string; readonly at: number; readonly asked: Map<string, number> }>();
 
   constructor(clock: Pick<Clock, 'monotonic'>) {
     this.#clock = clock;
@@ -85,11 +114,22 @@ export class FirstSights {
   note(key: Key, cluster: Live<RaftCluster> | undefined): void {
     if (cluster === undefined) this.#seen.delete(key);
     else if (this.#seen.get(key)?.uid !== cluster.metadata.uid)
-      this.#seen.set(key, { uid: cluster.metadata.uid, at: this.#clock.monotonic() });
+      this.#seen.set(key, { uid: cluster.metadata.uid, at: this.#clock.monotonic(), asked: new Map() });
   }
 
   policiesDueInMs(key: Key): number {
-    return Math.max(0, Math.ceil(this.#seen.get(key)!.at + POLICIES_WITHIN_MS - this.#clock.monotonic()));
+    return this.#countDownTo(this.#seen.get(key)!.at + POLICIES_WITHIN_MS);
+  }
+
+  answerDueInMs(cluster: Live<RaftCluster>, storeName: string): number {
+    const { asked } = this.#seen.get(keyOf(cluster))!;
+    // No store is asked while the cluster waits for something else, such as the removal of earlier disks.
+    if (!awaitsData(cluster)) asked.clear();
+    return this.#countDownTo(asked.getOrInsert(storeName, this.#clock.monotonic()) + UNNAMED_WITHIN_MS);
+  }
+
+  #countDownTo(end: number): number {
+    return Math.max(0, Math.ceil(end - this.#clock.monotonic()));
   }
 }
 

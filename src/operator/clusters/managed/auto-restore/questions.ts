@@ -1,26 +1,40 @@
 /** What a cluster that waits for its first data asks of a person, with the commands that answer it. */
 import type { RaftCluster } from '../../../../api/cluster.ts';
-import { kubectlCommand, namedAs, pluginCommand } from '../../../health/cluster-state.ts';
+import { findCondition } from '../../../../api/conditions.ts';
+import { DECRYPTS } from '../../../../api/snapshot.ts';
+import { describeStoreCommand, kubectlCommand, namedAs, pluginCommand } from '../../../health/cluster-state.ts';
 import { restoreLastCommand, startEmptyCommand } from '../../../health/first-start-words.ts';
 import { MISSING_STORE_CURE } from '../../../health/store-troubles.ts';
-import type { Offer, SilentStore } from '../../../rebuild/choose-backup.ts';
-import { type Advised, advise, offerSteps, type Step } from '../../../resources/conditions/advice.ts';
+import { expectsData, type Offer, type SilentStore } from '../../../rebuild/choose-backup.ts';
+import { type Advised, advise, offerSteps } from '../../../resources/conditions/advice.ts';
+import { lacksSecret, SAVED_SECRETS } from '../../../resources/stores/store-readiness.ts';
+import type { ClusterObserved } from '../cluster-observe.ts';
+import type { BackupsObserved } from './observe-backups.ts';
 
 const EARLIER = 'For earlier data, put a time in place of "last moment"';
 
-const startEmpty = (cluster: RaftCluster): Step => ({ words: 'To start empty:', command: startEmptyCommand(cluster) });
+export type Waiting = ClusterObserved & { readonly backups: BackupsObserved };
 
-/** With several histories, there is a command for each, and then the one that shows them. */
-export function offerData(cluster: RaftCluster, why: string, offers: readonly Offer[]): Advised {
+/** Repairs come first, and the loss last. With several histories, there is a restore for each. */
+export function offerData({ cluster, backups }: Waiting, why: string, offers: readonly Offer[]): Advised {
+  const locked = backups.stores.find(({ store }) => findCondition(store?.status?.conditions, DECRYPTS))?.store;
+  const repair = locked && {
+    words: `First bring back the encryption key, from ${SAVED_SECRETS}. The store's condition ${DECRYPTS} says how:`,
+    command: describeStoreCommand(namedAs(locked)),
+  };
+  const look = offers.length !== 1 && {
+    words: offers.length === 0 ? 'To see its backups:' : 'To compare them first:',
+    command: pluginCommand('snapshots', namedAs(cluster)),
+  };
   const restores = offers.map((offer, at) => ({
     words: at === 0 ? 'To restore now:' : 'Or:',
     command: restoreLastCommand(cluster, offer),
   }));
-  const look = {
-    words: offers.length === 0 ? 'To see its backups:' : 'To compare them first:',
-    command: pluginCommand('snapshots', namedAs(cluster)),
+  const loss = {
+    words: 'To give up all data of the earlier cluster, and start empty:',
+    command: startEmptyCommand(cluster),
   };
-  const steps = [startEmpty(cluster), ...restores, ...(offers.length === 1 ? [] : [look])];
+  const steps = [repair || [], look || [], restores, loss].flat();
   return offerSteps(offers.length === 0 ? why : `${why}. ${EARLIER}`, steps);
 }
 
@@ -29,11 +43,21 @@ export const offerShortcut = (cluster: RaftCluster, why: string, offer: Offer): 
   advise(`${why}. ${EARLIER}. To restore now`, restoreLastCommand(cluster, offer));
 
 /** For a silent store, while no other has a backup. An empty start would give up data that it may have. */
-export function offerRepair(cluster: RaftCluster, why: string, { name, policyName, silence }: SilentStore): Advised {
+export function offerRepair(
+  { cluster, backups }: Waiting,
+  why: string,
+  { name, policyName, silence }: SilentStore,
+): Advised {
   const named = namedAs(cluster);
   const store = { ...named, name };
   if (silence.isRefused)
     return advise(`${why}. To change the store`, kubectlCommand('edit', 'RaftSnapshotStore', store));
+  const { status } = backups.stores.find((searched) => searched.name === name)?.store ?? {};
+  if (expectsData(cluster, backups.hasSeed === true) && lacksSecret(status))
+    return advise(
+      `${why}. To apply your saved Secrets, with the name that you gave their file`,
+      `kubectl apply -f ${named.name}-secrets.yaml -n ${named.namespace}`,
+    );
   // The message has the cure of a store that exists.
   if (silence.reason !== 'StoreNotFound') return { message: why };
   const kind = policyName ? 'RaftSnapshotPolicy' : 'RaftCluster';

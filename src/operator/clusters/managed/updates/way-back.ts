@@ -47,8 +47,8 @@ export function planWayBack(
   if (message === undefined) return { saved, record: { checksum } };
   // A restart alone would take the member down again, so screens with room for one command show the edit.
   const choices = offerSteps(`${message}. So the update has stopped, and new pods get the earlier settings`, [
-    { words: 'Once Kubernetes admits the pod, try again:', command: restartCommand(cluster) },
-    { words: 'Or correct spec:', command: kubectlCommand('edit', cluster.kind, namedAs(cluster)) },
+    { words: 'Correct spec:', command: kubectlCommand('edit', cluster.kind, namedAs(cluster)) },
+    { words: 'Or, once Kubernetes admits the pod, try again:', command: restartCommand(cluster) },
   ]);
   return {
     saved,
