@@ -36,6 +36,8 @@ export interface WatchOptions {
   readonly inFragments: boolean;
   /** The revision `after` is the present one, and may be too large to fetch. */
   readonly isFromNow?: boolean;
+  /** See `lastingWatchId`. */
+  readonly isLasting?: boolean;
   /** Until the watch has begun. */
   readonly timeoutMs: number;
 }

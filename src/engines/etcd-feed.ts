@@ -7,7 +7,7 @@ import { asBuffer } from '../etcd/as-buffer.ts';
 import type { EtcdCallOptions, EtcdClient } from '../etcd/client.ts';
 import { EtcdError } from '../etcd/errors.ts';
 import { KeyValue } from '../etcd/gen/kv.ts';
-import { hexId } from '../etcd/ids.ts';
+import { hexId, lastingWatchId } from '../etcd/ids.ts';
 import type { WatchCall } from '../etcd/watch-call.ts';
 import {
   type ChangeFeed,
@@ -88,9 +88,11 @@ export class EtcdFeed implements ChangeFeed {
    * Begins with the revision `after` itself, and leaves that out. So no revision counts at which the history was
    * compacted: up to 3.5.17, etcd sends that one without its deletions.
    */
-  async watch(after: number, { clusterId, inFragments, isFromNow, timeoutMs }: WatchOptions): Promise<ChangeWatch> {
+  async watch(after: number, options: WatchOptions): Promise<ChangeWatch> {
+    const { clusterId, inFragments, isFromNow, isLasting, timeoutMs } = options;
     const startRevision = isFromNow ? after + 1 : Math.max(1, after);
-    const request = { key: zero, rangeEnd: zero, startRevision, fragment: inFragments };
+    const watchId = isLasting ? lastingWatchId : '0';
+    const request = { key: zero, rangeEnd: zero, startRevision, fragment: inFragments, watchId };
     const call = await this.#ask(timeoutMs, (limits) =>
       this.#client.watch(request, { ...limits, metadata: { hasleader: 'true' } }),
     );

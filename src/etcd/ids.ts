@@ -10,3 +10,9 @@ export function decimalId(hex: string): string {
 export function hexId(decimal: string): string {
   return BigInt(decimal).toString(16);
 }
+
+/**
+ * An embedded member that stops keeps a watch with this id open beyond the last write that it confirms. It is `last` in
+ * ASCII.
+ */
+export const lastingWatchId = String(0x6c617374);

@@ -114,7 +114,7 @@ async function killAllPods(there: Kubectl): Promise<void> {
 
 /** `order`: in which the objects are applied again. */
 const losses = [
-  { what: 'is deleted', order: '1534260', strike: async () => {} },
+  { what: 'is deleted', order: '1534260', strike: async () => {}, losesNothingOf: 'Embedded' },
   { what: 'is deleted, and its pods are killed', order: '0654321', strike: killAllPods },
 ];
 
@@ -171,7 +171,7 @@ async function reportDelay(there: Kubectl, kind: string, name: string): Promise<
 }
 
 test.each(['Embedded', 'Etcd'])(
-  '%s: at most the writes of twice everySeconds are lost, no client reads an empty cluster, and backups continue',
+  '%s: at most the writes of twice everySeconds are lost, and none if Embedded stops in order, no client reads an empty cluster, and backups continue',
   async (type) => {
     const objects = listObjects(type);
     const there = await newNamespace(`e2e-same-file-${type.toLowerCase()}`);
@@ -216,6 +216,7 @@ test.each(['Embedded', 'Etcd'])(
           `${type}${megabytes > 0 ? `, ${megabytes} MB` : ''}: the namespace ${loss.what}: ${lost.length} of ${before.writes.length} writes were lost, those of the last ${seconds.toFixed(1)} s\n`,
         );
         expect(seconds).toBeLessThanOrEqual(2 * EVERY_SECONDS);
+        if (loss.losesNothingOf === type) expect(lost).toEqual([]);
         await untilArchived(there, 'demo');
         await there.run(['wait', 'raftcluster/demo', '--for=jsonpath={.status.health.state}=Healthy', '--timeout=5m']);
       }

@@ -38,9 +38,9 @@ import { type OpenedMember, openMember } from './open-member.ts';
 
 /**
  * How long calls may still take when the member stops. `shut`: all members stop to get other data, and clients wait for
- * that.
+ * that. `lasting`: a Job for changes is ending too, and reads the last writes.
  */
-const callsGraceMs = { usual: 1000, shut: 100 } as const;
+const callsGraceMs = { usual: 1000, shut: 100, lasting: 3000 } as const;
 /** With more committed entries than this to apply, the member is not ready: other members serve clients better. */
 const maxApplyLag = 5000;
 const handOverEveryMs = 10_000;
@@ -264,7 +264,11 @@ export class RunningMember {
     if (this.#removed || isShut) this.#driver.proposals.failAll(etcdError('ETCD_STOPPED'));
     else await this.#membership.handOver();
     this.#services.stop();
-    await this.#etcd?.close(isShut ? callsGraceMs.shut : callsGraceMs.usual);
+    const graceMs = this.#services.watches.hasLasting ? callsGraceMs.lasting : callsGraceMs.usual;
+    // No write is confirmed so late that a lasting watch could miss it.
+    const lastWrites = setTimeout(() => this.#driver.proposals.failAll(etcdError('ETCD_STOPPED')), callsGraceMs.usual);
+    await this.#etcd?.close(isShut ? callsGraceMs.shut : graceMs);
+    clearTimeout(lastWrites);
     await this.#http?.close();
     this.#diskSpace.stop();
     this.#opened.wal.stopWaiting();

@@ -39,6 +39,7 @@ const usualLimits: Limits = {
   allBytes: 32 * 1024 * 1024,
   spoolBytes: SPOOL_BYTES,
   stallMs: 10_000,
+  lastMs: 10_000,
   // Kubernetes kills a pod 30 s after SIGTERM.
   stopMs: 25_000,
 };

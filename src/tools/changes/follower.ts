@@ -5,7 +5,7 @@ import { writeOrigin } from '../../archives/stores/history-origins.ts';
 import { systemClock } from '../../base/clock.ts';
 import { EngineError } from '../../base/engine-error.ts';
 import type { Log } from '../../base/log.ts';
-import { type ChangeFeed, type Position, TooManyChangesError } from '../../engines/change-feed.ts';
+import { type ChangeFeed, type ChangeWatch, type Position, TooManyChangesError } from '../../engines/change-feed.ts';
 import { readEndpoints } from '../../engines/endpoints.ts';
 import type { Endpoint } from '../../engines/engine.ts';
 import { whoIsRefused } from '../../engines/missing-rights.ts';
@@ -134,9 +134,9 @@ export class Follower {
     };
   }
 
-  /** Certificates and passwords are read for each visit: they may have been replaced. */
-  async #visit(at: number, avoidsLeader: boolean): Promise<'leads' | undefined> {
-    const { cluster, stop } = this.#options;
+  /** Certificates and passwords are read each time: they may have been replaced. */
+  async #connect(at: number): Promise<{ readonly feed: ChangeFeed; readonly endpoint: Endpoint }> {
+    const { cluster } = this.#options;
     const [endpoint] = (await readEndpoints({
       endpoints: cluster.endpoints[at],
       'tls-dir': cluster.tlsDir,
@@ -146,6 +146,29 @@ export class Follower {
     })) as [Endpoint];
     const feed = openEngine(cluster.engine).openFeed?.(endpoint);
     if (feed === undefined) throw new EngineError('ENGINE_REFUSED', `members of ${cluster.engine} tell no changes`);
+    return { feed, endpoint };
+  }
+
+  /**
+   * If the namespace is being deleted, members confirm writes for a moment after this pod's SIGTERM, and no next pod
+   * can ask for those. Any member may be the last to stop, so each one is watched.
+   */
+  async *#watchToEnd(at: number, ledger: Ledger): ChangeWatch['changes'] {
+    const { feed } = await this.#connect(at);
+    const { lastMs } = this.#options.shared.limits;
+    const timer = setTimeout(() => feed.close(), lastMs);
+    try {
+      const options = { clusterId: ledger.clusterId, inFragments: false, isLasting: true, timeoutMs: lastMs };
+      yield* (await feed.watch(ledger.revision, options)).changes;
+    } finally {
+      clearTimeout(timer);
+      feed.close();
+    }
+  }
+
+  async #visit(at: number, avoidsLeader: boolean): Promise<'leads' | undefined> {
+    const { cluster, stop } = this.#options;
+    const { feed, endpoint } = await this.#connect(at);
     const close = () => feed.close();
     stop.addEventListener('abort', close);
     try {
@@ -216,6 +239,9 @@ export class Follower {
       // The answer that was too large is behind it then.
       untilRevision: inFragments ? first.revision : Number.POSITIVE_INFINITY,
       stop,
+      // Only our own members keep a watch open while they stop.
+      watchToEnd: () =>
+        (cluster.engine === 'Embedded' ? cluster.endpoints : []).map((_, at) => this.#watchToEnd(at, ledger)),
       read,
       onSafe: () => this.#noteSafe(),
       onGap: (after, next) => this.#noteGap(after, next, 'the members do not have them any more'),

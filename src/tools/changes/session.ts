@@ -18,6 +18,8 @@ export interface Limits {
   readonly spoolBytes: number;
   /** How long a watch may send nothing although the cluster is ahead of it. */
   readonly stallMs: number;
+  /** For how long after SIGTERM members are watched that may be stopping too. */
+  readonly lastMs: number;
   /** How long the store gets after SIGTERM. */
   readonly stopMs: number;
 }
@@ -41,6 +43,8 @@ export interface SessionOptions {
   /** The session ends when it has received a later revision. */
   readonly untilRevision: number;
   readonly stop: AbortSignal;
+  /** Called at `stop`. Gives a watch of each member, which ends with that member or after `lastMs`. */
+  readonly watchToEnd?: (() => readonly ChangeWatch['changes'][]) | undefined;
   /** Throws if the cluster has another history now. */
   readonly read: () => Promise<Reading>;
   /** Called when the ledger may have a new safe time. */
@@ -71,6 +75,8 @@ export class FollowSession {
   #owesSince: number | undefined;
   /** The watch is not read, since the spool is full. */
   #isHeld = false;
+  /** How many watches of `watchToEnd` have not ended. */
+  #lastWatches = 0;
 
   constructor(options: SessionOptions) {
     this.#options = options;
@@ -82,32 +88,49 @@ export class FollowSession {
    * Resolves when it was stopped, or needs a new watch. Whatever ends it, all that was received is in the outbox then.
    */
   async run(first: Reading): Promise<void> {
-    const { watch, ledger, stop } = this.#options;
-    const wake = () => this.#changed.ring();
-    stop.addEventListener('abort', wake);
+    const { watch, ledger, everyMs, stop, watchToEnd } = this.#options;
+    const onStop = () => {
+      this.#changed.ring();
+      for (const changes of watchToEnd?.() ?? []) void this.#receiveLast(changes);
+    };
+    stop.addEventListener('abort', onStop);
     let failure: unknown;
     try {
-      await Promise.race([this.#receive(), this.#tick(first)]);
+      await Promise.race([this.#receive(watch.changes, () => this.#isOver), this.#tick(first)]);
     } catch (error) {
       failure = error;
     }
     this.#isOver = true;
-    stop.removeEventListener('abort', wake);
-    wake();
+    stop.removeEventListener('abort', onStop);
+    this.#changed.ring();
     watch.close();
     // The cluster may be gone for good: the store is to know until when nothing is missing.
     await this.#cut(0);
-    if (failure instanceof CompactedError) this.#skipTo(failure.revision);
+    while (this.#lastWatches > 0 || ledger.bytes > 0) {
+      await this.#changed.until(() => this.#lastWatches === 0, everyMs);
+      await this.#cut(never);
+    }
+    if (failure instanceof CompactedError && failure.revision >= ledger.revision) this.#skipTo(failure.revision);
     ledger.forgetReadings();
     if (failure !== undefined && !(failure instanceof CompactedError)) throw failure;
   }
 
-  async #receive(): Promise<void> {
-    const { watch, ledger, shared, untilRevision, onSafe } = this.#options;
+  async #receiveLast(changes: ChangeWatch['changes']): Promise<void> {
+    this.#lastWatches++;
+    // Each ends by an error, and the next pod asks for what is missing.
+    await this.#receive(changes, () => false).catch(() => {});
+    this.#lastWatches--;
+    this.#changed.ring();
+  }
+
+  async #receive(watched: ChangeWatch['changes'], isOver: () => boolean): Promise<void> {
+    const { ledger, shared, untilRevision, onSafe } = this.#options;
     const { objectBytes, allBytes } = shared.limits;
-    for await (const changes of watch.changes) {
-      if (this.#isOver) return;
+    for await (const told of watched) {
+      if (isOver()) return;
       this.#owesSince = undefined;
+      // At the end, several members tell the same changes.
+      const changes = told.filter(({ revision }) => revision > ledger.revision);
       const first = changes[0]?.revision;
       if (first === undefined) continue;
       if (first !== ledger.revision + 1) {

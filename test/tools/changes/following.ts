@@ -167,6 +167,7 @@ export async function placeFor(members: Pick<FollowedCluster, 'engine' | 'endpoi
         stop: stopping.signal,
         log: createLog({ level: 'debug', write: (line) => lines.push(line) }),
         ...options,
+        limits: { lastMs: 0, ...options.limits },
       });
       const reporting = { report: () => following.report().clusters[0]!, output: () => lines.join('\n') };
       const stop = () => {

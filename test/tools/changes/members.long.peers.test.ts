@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { describe, expect, test } from '@jest/globals';
 import { readChanges } from '../../../src/archives/changes/change-object.ts';
+import { lastingWatchId } from '../../../src/etcd/ids.ts';
 import { putOp } from '../../../src/etcd/requests.ts';
 import { startCuttingProxy } from '../../archives/stores/cutting-proxy.ts';
 import { says } from '../../archives/stores/moody-front.ts';
@@ -227,6 +228,57 @@ test('a member that is cut off proves no safe time, and is left for another', as
   const { safeUntil, archivedRevision } = await alone.is('ClusterAway');
   expect(archivedRevision).toBe(1);
   expect(Date.parse(safeUntil!)).toBeLessThanOrEqual(written);
+});
+
+test.each([
+  ['all at once', 0],
+  ['one after another', 200],
+])('members that stop after the pod, %s, have confirmed no write that the store lacks', async (_, writesBetween) => {
+  const cluster = await TestCluster.create(3);
+  atEnd(() => cluster.end());
+  const { members } = await cluster.start();
+  const place = await placeFor({ engine: 'Embedded', endpoints: members.map(({ clientUrl }) => clientUrl) });
+  const follower = await place.follow({ everySeconds: 3600 }, { limits: { lastMs: 600_000 } });
+  await follower.archives(1);
+  let confirmed = 0;
+  const writing = members.flatMap(({ clientUrl }) => {
+    const client = clientOf([clientUrl]);
+    return Array.from({ length: 8 }, async (_, key) => {
+      for (;;) {
+        const revision = await put(client, key);
+        confirmed = Math.max(confirmed, revision);
+      }
+    });
+  });
+  const written = Promise.allSettled(writing);
+  const awaitWrites = (count: number, from = confirmed) => until('more writes', () => confirmed >= from + count);
+  await awaitWrites(100);
+  const ended = follower.stop();
+  await awaitWrites(200);
+  // The member that the pod has followed so far goes first.
+  const first = members.find(({ clientUrl }) => clientUrl === followed(follower.output()).at(-1))!;
+  const others = members.filter((member) => member !== first);
+  for (const member of others) await member.metricReaches('etcd_debugging_mvcc_watcher_total', 1);
+  if (writesBetween > 0) await first.stop().then(() => awaitWrites(writesBetween));
+  await Promise.all(members.map((member) => member.stop()));
+  await written;
+  expect(await ended).toEqual([]);
+  const runs = await place.runs();
+  expect([runs.length, runs[0]![0]]).toEqual([1, 2]);
+  expect(runs[0]![1]).toBeGreaterThanOrEqual(confirmed);
+});
+
+test('a member that stops tells a lasting watch of changes after it has ended the other watches', async () => {
+  const cluster = await TestCluster.create(3);
+  atEnd(() => cluster.end());
+  const [stopping, ...others] = (await cluster.start()).members;
+  const watch = (watchId: string) => clientOf([stopping!.clientUrl]).watch({ ...all, watchId }, {});
+  const [usual, lasting] = await Promise.all([watch('0'), watch(lastingWatchId)]);
+  const stopped = stopping!.stop();
+  await expect(usual.next()).rejects.toMatchObject({ code: 'ETCD_STOPPED' });
+  const revision = await put(clientOf([others[0]!.clientUrl]), 'late');
+  expect((await lasting.next()).header).toMatchObject({ revision });
+  expect(await stopped).toBe(0);
 });
 
 test('a cluster with a new ID gets a new folder, and its old data go on in the old one', async () => {

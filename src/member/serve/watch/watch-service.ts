@@ -72,10 +72,15 @@ export class Watches {
     this.hub.onApplied();
   }
 
-  /** Ends all streams. Clients go on at another member, from where they were. */
+  /** Whether a stream has a watch with `lastingWatchId`. */
+  get hasLasting(): boolean {
+    return this.#open.values().some(({ isLasting }) => isLasting);
+  }
+
+  /** Ends all other streams. Clients go on at another member, from where they were. */
   stop(): void {
-    this.hub.stop();
-    for (const call of this.#open.keys()) call.end(etcdError('ETCD_STOPPED'));
+    if (!this.hasLasting) this.hub.stop();
+    for (const [call, { isLasting }] of this.#open) if (!isLasting) call.end(etcdError('ETCD_STOPPED'));
   }
 
   #serve(call: StreamingCall<WatchRequest, WatchAnswer>): void {

@@ -1,6 +1,7 @@
 /** One client's stream of watches: its requests and their answers, in etcd's order and words. */
 import { EtcdError, etcdError } from '../../../etcd/errors.ts';
 import type { ResponseHeader, WatchCreateRequest, WatchRequest } from '../../../etcd/gen/rpc.ts';
+import { lastingWatchId } from '../../../etcd/ids.ts';
 import type { CallListener, StreamingCall } from '../../../etcd/routes.ts';
 import { status } from '../../../etcd/status.ts';
 import type { WatchAnswer } from '../../../etcd/watch-response.ts';
@@ -76,6 +77,10 @@ export class WatchStream implements Reader, CallListener<WatchRequest> {
     this.#options = options;
     this.#hub = options.hub;
     this.#windowBytes = options.windowBytes ?? usualWindowBytes;
+  }
+
+  get isLasting(): boolean {
+    return this.#watchers.has(lastingWatchId);
   }
 
   onRequest({ requestUnion }: WatchRequest): void {
