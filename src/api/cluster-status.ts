@@ -97,6 +97,19 @@ const lastTemplate = Type.Object(
   { description: "The members' pod template from before the present update. The cluster's ConfigMap holds it." },
 );
 
+const podUids = (description: string) => listOf(text('The UID of a pod.', 64), { description, maxItems: 32 });
+
+const openWatches = Type.Object(
+  {
+    pods: podUids('The pods that ran when the right ended, and still do.'),
+    restarting: Type.Optional(podUids('Those that the operator restarts now, one at a time.')),
+    restartTime: Type.Optional(
+      time('When it last restarted one. The next round begins an hour later at the earliest.'),
+    ),
+  },
+  { description: 'Members of etcd that may still serve the watches of a RaftClient that has lost a right to read.' },
+);
+
 const alarm = Type.Object(
   {
     type: choice(
@@ -389,6 +402,7 @@ export const clusterStatus = Type.Object(
     operation: Type.Optional(operation),
     operatorUpdate: Type.Optional(operatorUpdate),
     lastTemplate: Type.Optional(lastTemplate),
+    openWatches: Type.Optional(openWatches),
     operator: Type.Optional(
       text('The operator that manages this cluster, as the namespace and name of its Helm release.', 253),
     ),

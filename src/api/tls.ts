@@ -5,6 +5,9 @@ import { choice, flag, immutable, integer, listOf, nameOf, rules } from './schem
 const days = (description: string, options: { minimum: number; maximum: number; default: number }) =>
   integer(`${description}, in days.`, options);
 
+/** The default in mode Managed. */
+export const CERTIFICATE_DAYS = 90;
+
 const managed = Type.Object(
   {
     caDays: days("The lifetime of the cluster's certificate authorities (CAs)", {
@@ -21,7 +24,10 @@ const managed = Type.Object(
       maximum: 1_000_000,
       default: 1,
     }),
-    certificateDays: days('The lifetime of certificates', { minimum: 1, maximum: 3650, default: 90 }),
+    certificateDays: integer(
+      'The lifetime of certificates, in days. While it is 90, the certificate of a RaftClient lasts as long as its CA.',
+      { minimum: 1, maximum: 3650, default: CERTIFICATE_DAYS },
+    ),
     renewBeforeDays: days('The time before its end at which a certificate is renewed', {
       minimum: 0,
       maximum: 3650,

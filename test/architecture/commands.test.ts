@@ -427,7 +427,9 @@ const programs: Readonly<Record<string, (words: readonly string[], variables: re
       ...unknown.map((kind) => `no kind ${kind}`),
       ...(verb === 'scale' && !scales ? ['cannot be scaled: scale the RaftCluster'] : []),
       ...(verb === 'explain' && !hasPath(schemaOf(crd!), what.split('.').slice(1)) ? [`no field ${what}`] : []),
-      ...(verb === 'patch' && crd ? mistakes(crd, { ...(JSON.parse(patch!) as Json), metadata: {} }, true) : []),
+      ...(verb === 'patch' && crd
+        ? mistakes(crd, { ...(JSON.parse(patch!.replaceAll(/:\$\w+/g, ':1')) as Json), metadata: {} }, true)
+        : []),
     ];
   },
   helm: (words) => {

@@ -159,6 +159,7 @@ const cases = tableOf({
   LostHistory: ['Healthy sent status web history:Note', { runs: [backup('old', 9, { status: earlier })] }],
   OldEncryptionKeyGone: ['Healthy sent status web -', withoutOldKey({ entries: ['new'], isFirst: true })],
   CertificatesEnd: ['Healthy sent status web -', { status: { clientCertificates: { expiringUsers: ['shop'] } } }],
+  OpenWatches: ['Healthy sent status web -', { status: { openWatches: { pods: ['uid'] } } }],
   Crowded: ['Healthy sent status web -', { status: { members: [member(0), member(1), member(2, { node: 'n1' })] } }],
   MemberRemark: ['Healthy sent status web -', { status: { members: [member(0), member(1), member(2, { message: 'it is slow' })] } }],
   RunOpen: ['Healthy sent status web -', { runs: [run('JobStarting', 1)] }],

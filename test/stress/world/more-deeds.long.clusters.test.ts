@@ -39,6 +39,12 @@ describe('the operator in a simulated Kubernetes', () => {
     expect(reports.flatMap(({ reached }) => reached)).toEqual(expect.arrayContaining(states));
   });
 
+  test("restarts etcd's members after a RaftClient is deleted", async () => {
+    const reports = await runSeeds(1, 4, '--only', 'deleteClient', '--engine', 'Etcd');
+    expectNoFailures(reports);
+    expect(reports.flatMap(({ reached }) => reached)).toContain('RaftCluster WatchesEnded');
+  });
+
   test('manages a cluster again whose objects come back without owners and status, with its data and its clients', async () => {
     const reports = await runSeeds(1, 10, '--only', 'comeBack,archive,undo,loseMajority,createClient,editChanges');
     expectNoFailures(reports);

@@ -13,7 +13,7 @@ import { checkCopies } from './checks/new-disks.ts';
 import { Orders } from './checks/orders.ts';
 import { Promises } from './checks/promises.ts';
 import { checkPutBacks } from './checks/put-backs.ts';
-import { checkLastingCredentials, checkRaftClients } from './checks/raft-clients.ts';
+import { checkLastingCredentials, checkOpenWatches, checkRaftClients } from './checks/raft-clients.ts';
 import { Clients } from './clients.ts';
 import type { Saved } from './come-back.ts';
 import { narrate } from './narrate.ts';
@@ -81,6 +81,7 @@ export class Scene {
     this.promises = new Promises(world);
     checkCopies(world, this.promises);
     if (setting.hasClients) checkRaftClients(world, this.orders);
+    checkOpenWatches(world, this.orders);
     this.excuseClient = checkLastingCredentials(world);
     this.clients = new Clients(world, this.acknowledged);
     world.writePlan = checkPutBacks(world, () => this.clients.writeAsJob());

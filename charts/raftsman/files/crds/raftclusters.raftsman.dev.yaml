@@ -7,7 +7,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "816"
+    raftsman.dev/extent: "822"
 spec:
   group: raftsman.dev
   names:
@@ -507,7 +507,8 @@ spec:
                           maximum: 1000000
                           default: 1
                         certificateDays:
-                          description: "The lifetime of certificates, in days. Default: 90."
+                          description: "The lifetime of certificates, in days. While it is 90, the certificate of a RaftClient lasts as long as
+                            its CA. Default: 90."
                           type: integer
                           format: int32
                           minimum: 1
@@ -3340,6 +3341,32 @@ spec:
                           description: The refusal.
                           type: string
                           maxLength: 2048
+                openWatches:
+                  description: Members of etcd that may still serve the watches of a RaftClient that has lost a right to read.
+                  type: object
+                  required:
+                    - pods
+                  properties:
+                    pods:
+                      description: The pods that ran when the right ended, and still do.
+                      type: array
+                      maxItems: 32
+                      x-kubernetes-list-type: atomic
+                      items:
+                        type: string
+                        maxLength: 64
+                    restarting:
+                      description: Those that the operator restarts now, one at a time.
+                      type: array
+                      maxItems: 32
+                      x-kubernetes-list-type: atomic
+                      items:
+                        type: string
+                        maxLength: 64
+                    restartTime:
+                      description: When it last restarted one. The next round begins an hour later at the earliest.
+                      type: string
+                      format: date-time
                 operator:
                   description: The operator that manages this cluster, as the namespace and name of its Helm release.
                   type: string

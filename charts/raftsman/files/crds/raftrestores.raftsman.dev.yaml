@@ -696,7 +696,8 @@ spec:
                                       maximum: 1000000
                                       default: 1
                                     certificateDays:
-                                      description: "The lifetime of certificates, in days. Default: 90."
+                                      description: "The lifetime of certificates, in days. While it is 90, the certificate of a RaftClient lasts as long as
+                                        its CA. Default: 90."
                                       type: integer
                                       format: int32
                                       minimum: 1

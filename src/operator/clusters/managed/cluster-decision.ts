@@ -32,8 +32,9 @@ import { withRemount } from './members/read-only-mount.ts';
 import { foreignDisk, listKeptDisks } from './objects/cluster-ownership.ts';
 import { bornWith, hasOtherMarks, planDisks } from './objects/disks.ts';
 import { wantedOf } from './objects/member-template.ts';
-import { planUpdate, type UpdatePlan } from './updates/cluster-update.ts';
+import { planUpdate, type UpdateInput, type UpdatePlan } from './updates/cluster-update.ts';
 import { readVersionNotes } from './updates/data-version.ts';
+import { planEndOfWatches, type WatchesPlan } from './updates/end-watches.ts';
 import { findMemoryTooSmall } from './updates/memory-change.ts';
 import { planOutdatedTrust } from './updates/outdated-trust.ts';
 import { findQuotaTooSmall } from './updates/quota-change.ts';
@@ -48,7 +49,7 @@ export interface Decision {
   readonly serving: Serving;
   readonly membership: MembershipPlan;
   readonly newDisks: NewDisks;
-  readonly update: UpdatePlan;
+  readonly update: UpdatePlan & { readonly watches: WatchesPlan };
   /** The update goes ahead of the membership. */
   readonly bypass?: Bypass | undefined;
   /** Why the cluster cannot be made or changed at all. */
@@ -137,13 +138,13 @@ function lossOf(
   return quorumLoss({ cluster, members, formed, voters, strangers, storeName, onUsedClaims, heard: lastHeard, now });
 }
 
-function updateOf(observed: ClusterObserved, facts: ClusterFacts, isFrozen: boolean, now: Date): UpdatePlan {
+function updateOf(observed: ClusterObserved, facts: ClusterFacts, isFrozen: boolean, now: Date): Decision['update'] {
   const { cluster, children, policies, settings, snapshots } = observed;
   const { members, leader, formed } = facts;
   const profile = profileOf(cluster.spec.engine.type);
   const kept = listKeptDisks(observed);
   const wanted = wantedOf(objectsInput(observed, facts), templateAnnotations(children.statefulSet));
-  const plan = planUpdate({
+  const input: UpdateInput = {
     cluster,
     members,
     statefulSet: children.statefulSet,
@@ -164,7 +165,8 @@ function updateOf(observed: ClusterObserved, facts: ClusterFacts, isFrozen: bool
     noted: formed && kept.length > 0 ? readVersionNotes(profile, kept) : undefined,
     replacesData: observed.replacement?.lineage !== undefined,
     now,
-  });
+  };
+  const plan = { ...planUpdate(input), watches: planEndOfWatches(input) };
   // A restore gives all members new pods at once. A change that does not work would stop all of them, so it waits.
   return observed.replacement?.isRestore && hasPendingChange(observed, facts) ? { ...plan, keepsTemplate: true } : plan;
 }
@@ -215,16 +217,20 @@ function workOf(
       )
     : before;
   const planned = presentAsOne(observed, newDisks, onOwnDisks(membership, foreignDisks), now);
-  const ofMembers = { ...planned, ...planSoundLeader(cluster, facts, (planned.operation ?? update.operation)?.member) };
+  const ofMembers = {
+    ...planned,
+    ...planSoundLeader(cluster, facts, (planned.operation ?? update.operation ?? update.watches.operation)?.member),
+  };
   // A wait that calls for no action must not hide one that does.
   const rests = ({ waiting }: ClusterWork) => Number(isResting(waiting?.reason));
   const safeUpdate = withoutFatalRestart(members, membership.voters, update);
+  const watches = withoutFatalRestart(members, membership.voters, update.watches);
   // The update may wait for the very member that is to get a new disk.
   const isCure = members.some(
     ({ name, isClaimDeleted }) => newDisks.left.includes(name) && (isClaimDeleted || newDisks.broken?.includes(name)),
   );
   const changes = isCure ? [ofDisks, safeUpdate] : [safeUpdate, ofDisks];
-  const others = [...changes, growth, planLeader(cluster, facts, now)].sort((a, b) => rests(a) - rests(b));
+  const others = [...changes, growth, watches, planLeader(cluster, facts, now)].sort((a, b) => rests(a) - rests(b));
   const first = bypass
     ? firstWork(observed, members, {}, [passLearners(observed, facts, bypass, update)])
     : firstWork(observed, members, ofMembers, others);

@@ -165,6 +165,7 @@ export function planCluster(observed: ClusterObserved, now: Date): ClusterPlan {
       blocked?.recheck ? CLUSTER_RECHECK_MS : undefined,
       waitMs,
       work.recheckMs,
+      decision.update.watches.recheckMs,
       decision.autoRestore.recheckMs,
       decision.serving.recheckMs,
       ...observed.pods.map((pod) => timeUntilStuck(pod, now)),
@@ -268,6 +269,7 @@ function statusOf(
     loss,
     operatorUpdate: acts ? update.operatorUpdate : undefined,
     lastTemplate: acts ? update.wayBack?.record : observed.cluster.status?.lastTemplate,
+    openWatches: update.watches.record,
     ...remembered,
     now,
   });

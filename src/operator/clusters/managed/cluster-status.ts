@@ -69,6 +69,7 @@ export interface StatusInput {
   readonly hasExtra?: boolean;
   readonly operatorUpdate?: OperatorUpdate;
   readonly lastTemplate?: RaftClusterStatus['lastTemplate'];
+  readonly openWatches?: RaftClusterStatus['openWatches'];
   /** Absent: the data that the cluster began with were never replaced. */
   readonly lineage?: number | undefined;
   readonly keptAside?: RaftClusterStatus['keptAside'];
@@ -142,6 +143,7 @@ export function clusterStatus(input: StatusInput): StatusReport {
     operation: input.operation,
     operatorUpdate: input.operatorUpdate,
     lastTemplate: input.lastTemplate,
+    openWatches: input.openWatches,
     operator: observed.settings.operator,
     certificatesExpire: observed.tls?.report.expires,
     certificatesChecked: observed.tls?.checked,

@@ -1,8 +1,10 @@
 /** Findings of certificates, users and clients. */
 
-import { type AnyCluster, hibernates } from '../../../api/cluster.ts';
+import { type AnyCluster, hibernates, isOwn } from '../../../api/cluster.ts';
 import { REPORTED_FOR_MINUTES } from '../../../base/certificate-report.ts';
+import { restartsForWatches } from '../../resources/clients/users-state.ts';
 import { findAdvice } from '../../resources/conditions/advice.ts';
+import { kubectlCommand, namedAs } from '../cluster-state.ts';
 import { findWithStatus, quoteCondition } from './conditions.ts';
 import { defineFinding, defineTrouble, NEEDS_YOU, NOTE } from './entry.ts';
 
@@ -68,6 +70,24 @@ export const certificatesEnd = defineFinding({
     const { expiringUsers = [] } = status?.clientCertificates ?? {};
     const message = `Connected with a certificate that ends within a week, or has ended: ${expiringUsers.join(', ')}. Restart those that do not read renewed files.`;
     return expiringUsers.length > 0 ? { title: 'Client certificates', message } : undefined;
+  },
+});
+
+export const openWatches = defineFinding({
+  id: 'OpenWatches',
+  weight: { ...NOTE, place: 'clients' },
+  manual: 'Members of etcd [have yet to restart](clients.md#changing-and-ending-rights).',
+  find(cluster: AnyCluster) {
+    const { pods = [], restarting = [] } = cluster.status?.openWatches ?? {};
+    if (pods.length <= restarting.length || !isOwn(cluster)) return undefined;
+    const when = restartsForWatches(cluster)
+      ? 'The operator restarts them at most once an hour. To do it now:'
+      : 'That interrupts a cluster of this size, so choose the time yourself:';
+    return {
+      title: 'Open watches',
+      message: `A RaftClient has lost a right to read, but its watches continue until the members restart. ${when}`,
+      command: kubectlCommand('rollout restart', 'StatefulSet', namedAs(cluster)),
+    };
   },
 });
 

@@ -50,9 +50,9 @@ export const findingEntries: readonly FindingEntry[] = [
   archives.archiveBad, archives.archiveMissing, policies.policyFails, policies.changesNotArchived, snapshotNeedsYou,
   histories.secondWriter, heartbeat.heartbeatFails, progress.changing, progress.awaitsSilence, backups.takingBackup,
   progress.hibernated, backups.notBackedUpYet, backups.keysDropped, heartbeat.heartbeatNotSent, clients.noClientReady,
-  clients.rootPassword, histories.lostHistory, archives.oldEncryptionKeyGone, clients.certificatesEnd, members.crowded,
-  members.memberRemark, runOpen, progress.progress, progress.leaderAsked, policies.policyRemark, policies.burstSchedule,
-  archives.storeRemark, archives.snapshotRemark,
+  clients.rootPassword, histories.lostHistory, archives.oldEncryptionKeyGone, clients.certificatesEnd,
+  clients.openWatches, members.crowded, members.memberRemark, runOpen, progress.progress, progress.leaderAsked,
+  policies.policyRemark, policies.burstSchedule, archives.storeRemark, archives.snapshotRemark,
 ];
 
 /** `status` lists this many snapshots. */
@@ -175,6 +175,7 @@ function listNotes(cluster: AnyCluster, own: Own, now: number): (Finding | undef
     ...listLostHistories(cluster, snapshots, chooseChanges(archiving, now)?.store).map(histories.lostHistory.describe),
     clients.noClientReady.find(cluster),
     clients.certificatesEnd.find(cluster),
+    clients.openWatches.find(cluster),
     clients.rootPassword.find(cluster),
     members.crowded.find(cluster),
     ...(cluster.status?.members ?? []).map(members.memberRemark.find),

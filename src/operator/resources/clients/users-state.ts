@@ -66,6 +66,10 @@ export const lineageOfStatus = ({ status }: RaftCluster): number => status?.line
 export const wantsUsers = ({ spec: { engine } }: RaftCluster): boolean | undefined =>
   (engine.type === 'Etcd' ? engine.etcd : engine.embedded)?.users?.enabled;
 
+/** Whether the operator restarts members to end watches. A smaller cluster would stop serving, so its owner decides. */
+export const restartsForWatches = ({ spec, status }: RaftCluster): boolean =>
+  Math.min(spec.replicas, status?.size ?? 0) >= 3;
+
 /**
  * Whether members give root the password of its Secret in data from an archive. With TLS, the operator needs no
  * password.

@@ -1,6 +1,8 @@
 /** What the Secret of a RaftClient has to hold. */
 import type { RaftClient } from '../../../api/client.ts';
 import type { RaftCluster } from '../../../api/cluster.ts';
+import { CERTIFICATE_DAYS } from '../../../api/tls.ts';
+import { DAY_MS } from '../../../base/time-units.ts';
 import type { DeclaredUser } from '../../../engines/engine.ts';
 import { commonNameOf } from '../../../engines/missing-rights.ts';
 import { profileOf } from '../../../engines/register.ts';
@@ -68,16 +70,14 @@ export async function certify(
     hosts: [],
     usages: ['client'],
   } as const;
-  const { write, expiresAt, renewAt } = planLeaf(
-    {
-      role: 'client',
-      leaf,
-      secret: there && certifies(there, leaf.commonName) ? there : undefined,
-      spec: managed,
-      now,
-    },
-    authority,
-  );
+  // Many applications read their certificate only once. Deleting its user revokes it.
+  const certificateDays = managed.certificateDays === CERTIFICATE_DAYS ? Infinity : managed.certificateDays;
+  const plan = (secret?: Secret) =>
+    planLeaf({ role: 'client', leaf, secret, spec: { ...managed, certificateDays }, now }, authority);
+  const kept = plan(there && certifies(there, leaf.commonName) ? there : undefined);
+  // Otherwise a shorter lifetime would take effect only with the next CA. One day allows for clocks that differ.
+  const isTooLong = kept.expiresAt > now.getTime() + (certificateDays + 1) * DAY_MS;
+  const { write, expiresAt, renewAt } = isTooLong ? plan() : kept;
   const { certificate, key } = await issueOrKeep(write?.issue, there);
   return {
     files: { 'ca.crt': bundleOf(authority, 'client'), 'tls.crt': certificate, 'tls.key': key },

@@ -18,9 +18,12 @@ import { same } from '../../runtime/manifests.ts';
 import { textAt } from '../../tls/inspect-secret.ts';
 import { newPassword, type UsersTarget } from '../users-actions.ts';
 import { findOtherHome, isDeclaredName, treatClient, userNameOf } from './admit-client.ts';
+import { keepsWatches, recordOpenWatches } from './open-watches.ts';
 
 /** How often to look for a user that a person has deleted. Each list is an entry in the members' log. */
 const LIST_MS = 300_000;
+
+type Needed = Pick<Dependencies, 'client' | 'views' | 'clock' | 'isReadable' | 'events'>;
 
 /** What one lineage of one cluster has. */
 interface LineageUsers {
@@ -41,6 +44,12 @@ interface Wanted {
   readonly limited: readonly (Omit<DeclaredUser, 'access'> & { readonly limit: readonly Right[] })[];
 }
 
+/** Rejects if users must not change now. */
+type BeforeChange = (endsReading: boolean) => Promise<void>;
+
+const readsMore = (rights: readonly Right[], than: readonly Right[]): boolean =>
+  rights.some(({ prefix }) => !than.some((other) => prefix.startsWith(other.prefix)));
+
 /** The Job that archives changes notices this within a minute. */
 export const hasSeenUsersChange = ({ status }: Pick<RaftSnapshotPolicy, 'status'>): boolean =>
   status?.changes?.wantsSnapshotFor === 'Users';
@@ -48,14 +57,14 @@ export const hasSeenUsersChange = ({ status }: Pick<RaftSnapshotPolicy, 'status'
 const dataOf = (cluster: Live<RaftCluster>): string => `${cluster.metadata.uid} ${lineageOfStatus(cluster)}`;
 
 export class DeclaredUsers {
-  readonly #deps: Pick<Dependencies, 'views' | 'clock' | 'isReadable' | 'events'>;
+  readonly #deps: Needed;
   readonly #wake: (client: Key) => void;
   readonly #byCluster = new Map<Key, LineageUsers>();
   /** Passwords that are in no Secret yet, by client. */
   readonly #fresh = new Map<Key, { readonly uid: string; readonly password: string }>();
 
   /** `wake` is called with a RaftClient whose user may have changed. */
-  constructor(deps: Pick<Dependencies, 'views' | 'clock' | 'isReadable' | 'events'>, wake: (client: Key) => void) {
+  constructor(deps: Needed, wake: (client: Key) => void) {
     this.#deps = deps;
     this.#wake = wake;
   }
@@ -113,9 +122,13 @@ export class DeclaredUsers {
       for (const client of clients) this.#wake(keyOf(client));
     const wanted = this.#listWanted(cluster, clients, known.names);
     this.#reportDeleted(cluster, known, wanted);
-    await removeOthers(target, known, wanted, mayChange);
-    await enforceLimits(target, wanted, mayChange);
-    await this.#declare(target, known, wanted, mayChange);
+    const beforeChange: BeforeChange = async (endsReading) => {
+      if (endsReading) await recordOpenWatches(this.#deps, target);
+      mayChange();
+    };
+    await removeOthers(target, known, wanted, beforeChange);
+    await enforceLimits(target, wanted, beforeChange);
+    await this.#declare(target, known, wanted, beforeChange);
     if (known.refused.size === 0) known.done = { at: clock.monotonic(), wanted };
   }
 
@@ -156,12 +169,8 @@ export class DeclaredUsers {
     };
   }
 
-  async #declare(
-    { users, endpoints, options }: UsersTarget,
-    known: LineageUsers,
-    wanted: Wanted,
-    mayChange: () => void,
-  ): Promise<void> {
+  async #declare(target: UsersTarget, known: LineageUsers, wanted: Wanted, beforeChange: BeforeChange): Promise<void> {
+    const { users, endpoints, options } = target;
     const present = new Set(known.names);
     // A restore keeps clients out only for a while, and new passwords take time. Users that exist may have too many
     // rights.
@@ -170,7 +179,8 @@ export class DeclaredUsers {
     );
     for (const { client, user } of urgentFirst) {
       if (same(known.declared.get(user.name), user)) continue;
-      mayChange();
+      const mayWatch = present.has(user.name) && keepsWatches(target);
+      await beforeChange(mayWatch && readsMore(await users.accessOf(endpoints, user.name, options), user.access));
       known.declared.delete(user.name);
       try {
         await users.declare(endpoints, user, options);
@@ -197,7 +207,7 @@ async function removeOthers(
   target: UsersTarget,
   known: LineageUsers,
   { users, spared }: Wanted,
-  mayChange: () => void,
+  beforeChange: BeforeChange,
 ): Promise<void> {
   const wanted = new Set(users.map(({ user }) => user.name));
   const present = new Set(known.names);
@@ -205,7 +215,7 @@ async function removeOthers(
   for (const name of known.refused.keys()) if (!wanted.has(name)) known.refused.delete(name);
   const kept = new Set([...wanted, ...spared]);
   for (const name of known.names.filter((known) => isDeclaredName(known) && !kept.has(known))) {
-    mayChange();
+    await beforeChange(true);
     await target.users.remove(target.endpoints, name, target.options);
   }
 }
@@ -217,12 +227,12 @@ async function removeOthers(
 async function enforceLimits(
   { users, endpoints, options }: UsersTarget,
   { limited }: Wanted,
-  mayChange: () => void,
+  beforeChange: BeforeChange,
 ): Promise<void> {
   for (const { limit, ...user } of limited) {
     const present = await users.accessOf(endpoints, user.name, options);
     if (refusedRights(present, limit).length === 0) continue;
-    mayChange();
+    await beforeChange(readsMore(present, limit));
     await users.declare(endpoints, { ...user, access: commonRights(present, limit) }, options);
   }
 }

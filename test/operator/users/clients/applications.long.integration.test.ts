@@ -34,8 +34,8 @@ const [embedded, etcd] = [
   { type: 'Etcd', version: versions.etcd, etcd: { users } },
 ];
 
-async function createCluster(ground: Ground, engine: object) {
-  await ground.create(kinds.cluster, 'c', { replicas: 1, storage: { size: '64Mi' }, engine });
+async function createCluster(ground: Ground, engine: object, more = {}) {
+  await ground.create(kinds.cluster, 'c', { replicas: 1, storage: { size: '64Mi' }, engine, ...more });
   await ground.condition(kinds.cluster, 'c', 'UsersReady', { reason: 'Enabled' });
 }
 
@@ -137,7 +137,7 @@ test.concurrent('a renewal keeps the password, and a password that etcd refuses 
     const { client, namespace, clock } = ground;
     // The operator's clock is behind the member's, so that new certificates are valid already.
     clock.aheadMs = -70 * DAY;
-    await createCluster(ground, etcd);
+    await createCluster(ground, etcd, { tls: { managed: { certificateDays: 91 } } });
     const first = await declare(ground, 'a', '/a/', 'ReadWrite', 'Password');
     clock.aheadMs = -5 * DAY;
     await client.patch(kinds.cluster, { namespace, name: 'c' }, { metadata: { annotations: { touched: 'yes' } } });

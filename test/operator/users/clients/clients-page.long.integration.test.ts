@@ -1,16 +1,18 @@
 /**
- * The page on clients, with a real API server and real members: its code for Node, and its recipe for leaked
- * credentials.
+ * The page on clients, with a real API server and real members: its code for Node, and its recipes.
  */
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { versions } from '../../../../hack/kubernetes/parts.ts';
-import { pods, type Secret, secrets } from '../../../../src/kube/kinds.ts';
+import { type Secret, secrets } from '../../../../src/kube/kinds.ts';
+import { openWatches } from '../../../../src/operator/health/findings/clients.ts';
+import { SPREAD_MS } from '../../../../src/operator/tls/authority.ts';
+import { textAt } from '../../../../src/operator/tls/inspect-secret.ts';
 import { nodePackages } from '../../../clients/packages.ts';
 import { Reader, recipe } from '../../../e2e/pages.ts';
 import { until } from '../../../setup/until.ts';
-import { put } from '../../resources/data.ts';
+import { put, valueAt } from '../../resources/data.ts';
 import { type Ground, kinds, type Plane, plane, volumeStore } from '../../resources/plane.ts';
 import { restore } from '../../restores/changes/archiving.ts';
 import { application, right, rightsOf, use } from './application.ts';
@@ -74,6 +76,16 @@ async function startApplication(ground: Ground, name: string, authentication: st
 const setPears = (ground: Ground, secret: Secret, value: string) =>
   use(ground, secret, (etcd) => put(etcd, '/shop/pears', value));
 
+/** A single member restarts only by the command that its status prints. */
+async function awaitRestart(ground: Ground, reader: Reader): Promise<void> {
+  const owing = await ground.until(kinds.cluster, 'c', (cluster) => Boolean(cluster?.status?.openWatches?.pods.length));
+  await reader.type(openWatches.find(owing!)!.command!);
+  await ground.until(kinds.cluster, 'c', (cluster) => {
+    const { openWatches: { pods = [] } = {}, operation, readyReplicas } = cluster!.status!;
+    return pods.length === 0 && !operation && readyReplicas === cluster!.spec.replicas;
+  });
+}
+
 describe.each(engines)('$type', (engine) => {
   test.concurrent('the code for Node watches and writes through a restore, with a certificate or a password', () =>
     server.on(`restore-${engine.type.toLowerCase()}`, async (ground) => {
@@ -109,15 +121,51 @@ describe.each(engines)('$type', (engine) => {
 
       const places = { '-n shop': `-n ${namespace}`, '-n data': `-n ${namespace}`, '/demo': '/c' };
       const reader = await Reader.of(server.kubeconfig, places);
-      const { uid } = (await ground.get(pods, 'c-0'))!.metadata;
       await reader.type(recipe('leaked-credentials'));
+      if (engine.type === 'Etcd') await awaitRestart(ground, reader);
       await thief.waitFor('lose its watch', () => /permission denied|authentication failed/.test(thief.seen.errors));
-      // An embedded member ends the watch before its restart.
-      await ground.until(pods, 'c-0', (pod) => pod !== undefined && pod.metadata.uid !== uid);
       const renewed = (await ground.get(secrets, 'api'))!;
       await until(async () => (await rightsOf(ground, renewed, '/shop/pears')) === 'rw');
       expect(await rightsOf(ground, thief.secret, '/shop/pears')).toBe('--');
       expect(thief.seen.values['/shop/pears']).toBe('before');
     }),
   );
+
+  test.concurrent('the recipe that turns users off shuts out the certificate of a RaftClient', () =>
+    server.on(`off-${engine.type.toLowerCase()}`, async (ground) => {
+      await ground.create(kinds.cluster, 'c', { ...alone, engine, tls: { managed: { caGeneration: 2 } } });
+      const client = application(ground, ground.namespace, 'api');
+      await client.apply({ access: [right('/shop/')] });
+      const withdrawn = await client.secret();
+      await setPears(ground, withdrawn, 'kept');
+
+      const places = {
+        'raftcluster demo': `raftcluster c -n ${ground.namespace}`,
+        embedded: engine.type.toLowerCase(),
+      };
+      await (await Reader.of(server.kubeconfig, places)).type(recipe('turn-users-off'));
+      await client.losesCertificate();
+      // Each step waits two minutes for the kubelets.
+      for (const step of ['next-client-ca.crt', 'previous-client-ca.crt']) {
+        await ground.until(secrets, 'c-ca', (secret) => secret?.data?.[step] !== undefined);
+        ground.clock.aheadMs += SPREAD_MS;
+        await ground.client.patch(
+          kinds.cluster,
+          { namespace: ground.namespace, name: 'c' },
+          { metadata: { annotations: { step } } },
+        );
+      }
+      await ground.until(
+        secrets,
+        'c-client-tls',
+        (secret) => !textAt(secret!, 'ca.crt')!.includes(textAt(withdrawn, 'ca.crt')!),
+      );
+      const owner = (await ground.get(secrets, 'c-client-tls'))!;
+      const thief = { ...withdrawn, data: { ...withdrawn.data, 'ca.crt': owner.data!['ca.crt']! } };
+      const read = (secret: Secret) => use(ground, secret, (etcd) => valueAt(etcd, '/shop/pears'));
+      await until('only the new CA to count', async () => {
+        await expect(read(thief)).rejects.toThrow();
+        return (await read(owner)) === 'kept';
+      });
+    }));
 });

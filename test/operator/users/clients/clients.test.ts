@@ -5,6 +5,7 @@ import { findCondition } from '../../../../src/api/conditions.ts';
 import { apiVersion } from '../../../../src/api/meta.ts';
 import { EngineError } from '../../../../src/base/engine-error.ts';
 import type { DeclaredUser } from '../../../../src/engines/engine.ts';
+import type { Secret } from '../../../../src/kube/kinds.ts';
 import { type Live, ownedBy } from '../../../../src/kube/objects.ts';
 import { listClients } from '../../../../src/operator/clusters/managed/list-clients.ts';
 import {
@@ -18,7 +19,9 @@ import { certify, clientSecret } from '../../../../src/operator/users/clients/cl
 import { DeclaredUsers } from '../../../../src/operator/users/clients/declared-users.ts';
 import type { UsersTarget } from '../../../../src/operator/users/users-actions.ts';
 import { contextOf, fakeDependencies } from '../../resources/fake-dependencies.ts';
-import { clusterOf, condition, meta, now, view } from '../../resources/objects.ts';
+import { clusterOf, condition, memberPod, meta, now, view } from '../../resources/objects.ts';
+import { life } from '../../tls/life.ts';
+import { DAY } from '../../tls/secrets.ts';
 
 const asks = (prefix: string, permission = 'ReadWrite') => ({ access: [{ prefix, permission }] });
 const password = { authentication: 'Password' };
@@ -184,6 +187,73 @@ test('rights end before users are added, a refused user holds up no other, and a
   expect(await follow()).toBe('list -gone +old +bad +new');
   refuses = false;
   expect([await follow(), await follow()]).toEqual(['list +bad', '']);
+});
+
+const served = { conditions: [condition('UsersReady', 'True', 'Enabled')] };
+test.each<[string, string, object | undefined, { spec?: object; status?: object; isRenewed?: true }]>([
+  ['is deleted', 'record change', undefined, {}],
+  ['gets a narrower prefix', 'record change', asks('/shop/a/'), {}],
+  ['loses only the right to write', 'change', asks('/shop/', 'Read'), {}],
+  ['is deleted from an embedded cluster', 'change', undefined, { spec: {} }],
+  ['comes back with a restore', 'change', undefined, { isRenewed: true }],
+  ['is in the backup of a new cluster', 'change', undefined, { status: {} }],
+  [
+    'is refused, since users are off',
+    'change',
+    {},
+    { spec: { engine: { ...etcd.engine, etcd: { users: { enabled: false } } } } },
+  ],
+])(
+  'the pods of an etcd are recorded before a right to read ends: a client that %s gives "%s"',
+  async (_, wanted, asked, given) => {
+    const { spec = etcd, status = served, isRenewed } = given;
+    const cluster = { ...clusterWith(spec), status } as never;
+    const calls: string[] = [];
+    const pod = memberPod('c', 0);
+    const replace = async (_: unknown, written: { status: object }) => {
+      expect(written.status).toEqual({ ...status, openWatches: { pods: [pod.metadata.uid] } });
+      calls.push('record');
+      return written;
+    };
+    const clients = asked ? view(clientOf('api', asked)) : view();
+    const deps = fakeDependencies({
+      client: { replace },
+      views: { clients, clusters: view(cluster), pods: view(pod) },
+    });
+    const change = async () => calls.push('change');
+    const members = {
+      names: async () => [userNameOf(clientOf('api'), undefined)],
+      accessOf: async () => asks('/shop/').access,
+      remove: change,
+      declare: change,
+    };
+    await new DeclaredUsers(deps, () => {}).follow({ cluster, users: members, isRenewed } as never, () => {});
+    expect(calls.join(' ')).toBe(wanted);
+  },
+);
+
+test('a certificate lasts as long as its CA, unless certificateDays is changed', async () => {
+  const authority = life();
+  authority.live(now.getTime());
+  const client = clientOf('api');
+  const owned = meta('c-ca', { ownerReferences: [ownedBy(clusterWith())] });
+  const secrets = view({ ...authority.secrets.authority, metadata: owned } as never);
+  const deps = fakeDependencies({ views: { secrets } });
+  async function issue(certificateDays: number, day: number, there?: Live<Secret>) {
+    const cluster = clusterWith({ tls: { managed: { certificateDays } } });
+    const admitted = { client, cluster, user: { name: 'u', password: undefined, access: [] }, there };
+    const at = new Date(now.getTime() + day * DAY);
+    const { files, expiresAt } = (await certify(deps, admitted, at, contextOf(deps).signal))!;
+    const secret = clientSecret(admitted, files) as Live<Secret>;
+    return { secret, ends: Math.round((expiresAt! - now.getTime()) / DAY) };
+  }
+  const [long, short] = [await issue(90, 0), await issue(89, 0)];
+  expect([long.ends, short.ends]).toEqual([3650, 89]);
+  expect(await issue(90, 3000, long.secret)).toEqual(long);
+  // An upgrade changes no Secret before its renewal, but a shorter lifetime does.
+  expect(await issue(90, 58, short.secret)).toEqual(short);
+  expect((await issue(90, 60, short.secret)).ends).toBe(3650);
+  expect((await issue(60, 1, long.secret)).ends).toBe(61);
 });
 
 test('B1: the users of a watched namespace stay while it cannot be read', async () => {

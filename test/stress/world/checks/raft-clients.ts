@@ -9,13 +9,14 @@ import { findCondition, isTrue } from '../../../../src/api/conditions.ts';
 import { raftClient, raftCluster } from '../../../../src/api/kinds.ts';
 import { OPERATOR_USER } from '../../../../src/engines/engine.ts';
 import { commonNameOf } from '../../../../src/engines/missing-rights.ts';
-import { type Secret, secrets } from '../../../../src/kube/kinds.ts';
+import { pods, type Secret, secrets } from '../../../../src/kube/kinds.ts';
 import { controllerOf } from '../../../../src/kube/objects.ts';
 import { wantsUsers } from '../../../../src/operator/resources/clients/users-state.ts';
 import { secretNames } from '../../../../src/operator/resources/tls/certificates.ts';
 import { isEqual } from '../kubernetes/patches.ts';
 import type { Users } from '../members/state.ts';
 import type { Failure } from '../story.ts';
+import { MINUTE } from '../time.ts';
 import { CLUSTER, TENANT, type World } from '../world.ts';
 import type { Orders } from './orders.ts';
 
@@ -137,6 +138,23 @@ export function checkRaftClients(world: World, orders: Orders): void {
       else if (revoked.has(user) && !orders.hasFault)
         story.fail('client-let-in', 'a restore lets clients in with the user of a deleted one', user);
     }
+  });
+}
+
+/** An etcd serves the watches of a deleted user until it ends. The status must say so for as long as it runs. */
+export function checkOpenWatches(world: World, orders: Orders): void {
+  const { api, members, story, time } = world;
+  api.on(raftClient, ({ type, object }) => {
+    const watched = members.all().filter(({ data }) => data.engine === 'Etcd' && data.state.users.areOn);
+    if (type !== 'DELETED' || watched.length === 0 || !isTrue(object.status?.conditions, 'Ready')) return;
+    time.after(MINUTE, () => {
+      if (orders.hasFault) return;
+      const listed = world.cluster()?.status?.openWatches?.pods ?? [];
+      const left = watched.filter((member) => members.all().includes(member));
+      const unlisted = left.find(({ name }) => !listed.includes(api.find(pods, name)?.metadata.uid ?? ''));
+      if (unlisted) story.fail('client-let-in', 'a deleted client still watches', unlisted.name);
+      if (left.length === 0) story.reached.add('RaftCluster WatchesEnded');
+    });
   });
 }
 

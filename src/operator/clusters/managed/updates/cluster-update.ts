@@ -126,7 +126,7 @@ function planVersionStep(
 }
 
 /** An update ends only once the last replaced member has caught up: nothing else must begin before that. */
-function planEnd(input: UpdateInput): ClusterWork {
+export function planEnd(input: UpdateInput): ClusterWork {
   const { operation, operatorUpdate } = input.cluster.status ?? {};
   // A compaction may have passed. Other clusters must not take an update for good that has broken the last member.
   const isUnderway = (operation?.type === 'Update' && operation.holder === undefined) || hasBegun(operatorUpdate);
@@ -173,7 +173,7 @@ function versionOf(input: UpdateInput, old: readonly MemberObserved[]): VersionP
   });
 }
 
-function replaceNext(
+export function replaceNext(
   input: UpdateInput,
   old: readonly MemberObserved[],
   note: string | undefined,

@@ -1,6 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import * as fc from 'fast-check';
-import type { RaftCluster } from '../../../../../src/api/cluster.ts';
+import type { RaftCluster, RaftClusterStatus } from '../../../../../src/api/cluster.ts';
+import { timestamp } from '../../../../../src/api/timestamp.ts';
 import { NEAR_ENTRIES } from '../../../../../src/engines/engine.ts';
 import type { StatefulSet } from '../../../../../src/kube/kinds.ts';
 import type { Live } from '../../../../../src/kube/objects.ts';
@@ -8,6 +9,7 @@ import type { ClusterStep } from '../../../../../src/operator/clusters/managed/c
 import type { MemberObserved } from '../../../../../src/operator/clusters/managed/members/cluster-members.ts';
 import { LOST_AFTER_MS } from '../../../../../src/operator/clusters/managed/members/quorum.ts';
 import { planUpdate, type UpdateInput } from '../../../../../src/operator/clusters/managed/updates/cluster-update.ts';
+import { planEndOfWatches } from '../../../../../src/operator/clusters/managed/updates/end-watches.ts';
 import { TEMPLATE } from '../../../../../src/operator/resources/labels.ts';
 import { clusterOf, condition, formedStatus, memberPod, meta, now, viewsOf } from '../../../resources/objects.ts';
 import { differing } from '../../comparison/verdicts.ts';
@@ -436,5 +438,51 @@ describe('after any sequence of failures', () => {
       }),
       { seed: 20261122, numRuns: 300 },
     );
+  });
+});
+
+describe('after a RaftClient has lost a right to read', () => {
+  const uids = [0, 1, 2].map((ordinal) => member(ordinal, 0, {}).pod!.metadata.uid) as [string, string, string];
+  const minutesAgo = (minutes: number) => timestamp(new Date(now.getTime() - minutes * 60_000));
+  const operation = { type: 'Update', since: minutesAgo(1) } as const;
+  function plan(looks: readonly Look[], openWatches: RaftClusterStatus['openWatches'], more = {}) {
+    const size = looks.length;
+    const cluster = clusterOf('c', { replicas: size }, { ...formedStatus, size, openWatches, ...more });
+    // An update waits, so the StatefulSet keeps the template that members run.
+    return planEndOfWatches({ ...input(looks, { cluster }), wanted: { annotations: { [TEMPLATE]: 'later' } } });
+  }
+  const fit = [{}, {}, {}];
+
+  test('members restart one at a time with the template that they run, the leader last', () => {
+    expect(plan(fit, { pods: uids })).toMatchObject({ step: { pod: 'c-2' }, record: { restarting: uids } });
+    const underway = { pods: uids, restarting: uids };
+    const waits = plan([{}, {}, { health: 'deleting' }], underway, { operation });
+    expect([waits.step, waits.operation?.member]).toEqual([undefined, 'c-2']);
+    const last = plan(fit, { pods: [uids[0], 'gone'], restarting: [uids[0], 'gone'] });
+    expect(told(last.step)).toMatch(/^c-0 → /);
+    expect(last.record).toEqual({ pods: [uids[0]], restarting: [uids[0]], restartTime: timestamp(now) });
+  });
+
+  test('the next round begins an hour after the last restart, and no withdrawal joins one that is underway', () => {
+    const resting = plan(fit, { pods: uids, restartTime: minutesAgo(59) });
+    expect([resting.step, resting.record?.pods]).toEqual([undefined, uids]);
+    expect(resting.recheckMs).toBeLessThanOrEqual(60_000);
+    expect(told(plan(fit, { pods: uids, restartTime: minutesAgo(60) }).step)).toBe('c-2');
+    expect(told(plan(fit, { pods: uids, restarting: [uids[1]], restartTime: minutesAgo(1) }).step)).toBe('c-1');
+  });
+
+  test('the record ends with that hour', () => {
+    expect(plan(fit, { pods: [], restartTime: minutesAgo(59) }).record).toBeDefined();
+    expect(plan(fit, { pods: ['gone'], restartTime: minutesAgo(60) })).toEqual({});
+  });
+
+  test.each<[string, Look[]]>([
+    ['one member', [{}]],
+    ['two members', [{}, {}]],
+    ['a member that is down', [{}, { health: 'silent' }, {}]],
+    ['members that would get another template', [old, old, old]],
+  ])('with %s none restarts, and the lock stays free', (_, looks) => {
+    const { record, ...work } = plan(looks, { pods: uids });
+    expect([work, record?.pods]).toEqual([{}, uids.slice(0, looks.length)]);
   });
 });
