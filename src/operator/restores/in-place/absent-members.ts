@@ -1,15 +1,7 @@
 /** Which of the members that begin a lineage count now, and which will not come. */
-import { MINUTE_MS } from '../../../base/time-units.ts';
 import { formatSteps, releaseNode } from '../../resources/pods/dead-node.ts';
-import type { ReplacedMember } from '../replacement/replaced-members.ts';
+import { isGivenUp, type ReplacedMember } from '../replacement/replaced-members.ts';
 import type { Underway } from './replacement-steps.ts';
-
-/** An overloaded kubelet gets this long. */
-const SLOW_NODE_MS = 2 * MINUTE_MS;
-
-/** A single member is waited for until the step's deadline, since its way back needs the same kubelet. */
-export const isGivenUp = ({ isSilent, overdue }: ReplacedMember, names: readonly string[]): boolean =>
-  isSilent || (names.length > 1 && (overdue?.ms ?? 0) >= SLOW_NODE_MS);
 
 /** A hash is asked for only once, so it does not show that its member still runs. */
 export const hasReportedData = ({ status, data }: ReplacedMember): boolean =>

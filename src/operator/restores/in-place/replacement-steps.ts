@@ -11,11 +11,10 @@ import { hadNoData, type RestoreState } from '../../resources/replacement/restor
 import { REQUEUE_NOW } from '../../runtime/retry.ts';
 import type { WithCluster } from '../existing-cluster/existing-cluster.ts';
 import { withSalt } from '../replacement/lineage-salt.ts';
-import { beginningAt, countOwnRevisions, type ReplacedMember } from '../replacement/replaced-members.ts';
+import { beginningAt, countOwnRevisions, isGivenUp, type ReplacedMember } from '../replacement/replaced-members.ts';
 import type { RestoreFacts } from '../restore-status.ts';
 import { planProgress } from '../restore-status.ts';
 import type { RestorePlan } from '../restore-types.ts';
-import { isGivenUp } from './absent-members.ts';
 import { chooseRules } from './choose-rules.ts';
 import type { Goal } from './goal.ts';
 /** A restore that has begun. */

@@ -12,7 +12,7 @@ import {
   type RestoreRules,
   raisedIndex,
 } from '../../../base/lineage.ts';
-import { HOUR_MS } from '../../../base/time-units.ts';
+import { HOUR_MS, MINUTE_MS } from '../../../base/time-units.ts';
 import {
   type Endpoint,
   type Engine,
@@ -39,6 +39,8 @@ const LOOK_MS = 200;
 const CALL_TIMEOUT_MS = 5_000;
 /** A kubelet reports the end of a container within seconds. */
 const SILENT_MS = 30_000;
+/** An overloaded kubelet gets this long. */
+const SLOW_NODE_MS = 2 * MINUTE_MS;
 /** A hash that is cut off starts over, and would never end. Keepalive notices a member that hangs much sooner. */
 export const WHOLE_READ_MS = HOUR_MS;
 
@@ -297,6 +299,10 @@ function findOverdue(pod: Live<Pod>, silentMs: number, now: Date): ReplacedMembe
   const { restartCount = 0, state } = findOwn(pod.status?.containerStatuses) ?? {};
   return restartCount === 0 && state?.running && silentMs >= SILENT_MS ? { what: 'answer', ms: silentMs } : undefined;
 }
+
+/** A single member is waited for until the step's deadline, since its way back needs the same kubelet. */
+export const isGivenUp = ({ isSilent, overdue }: ReplacedMember, names: readonly string[]): boolean =>
+  isSilent || (names.length > 1 && (overdue?.ms ?? 0) >= SLOW_NODE_MS);
 
 /** An etcd's init container has left the number in its last message. */
 export async function readEndedKeys(
