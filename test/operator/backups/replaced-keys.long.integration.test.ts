@@ -8,13 +8,15 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { findCondition } from '../../../src/api/conditions.ts';
 import { pods, secrets } from '../../../src/kube/kinds.ts';
 import { judgeArchive } from '../../../src/operator/resources/backups/restorable.ts';
+import { status } from '../../../src/tools/plugin/inspect/status.ts';
 import { type S3Server, startS3 } from '../../archives/stores/s3/versitygw.ts';
 import { Reader, recipe } from '../../e2e/pages.ts';
 import { until } from '../../setup/until.ts';
+import { start } from '../../tools/plugin/typing.ts';
 import { clientOf, everythingOf, put } from '../resources/data.ts';
 import { createClaim, type Ground, kinds, type Plane, plane } from '../resources/plane.ts';
-import { last, newCluster, restore, roomy } from '../restores/changes/archiving.ts';
-import { automatic, into, loseCluster } from '../restores/new-cluster/losing.ts';
+import { awaitEnd, last, newCluster, restore, roomy } from '../restores/changes/archiving.ts';
+import { automatic, into, loseCluster, ready, removeStore } from '../restores/new-cluster/losing.ts';
 
 let server: Plane;
 let s3: S3Server;
@@ -203,6 +205,39 @@ test.concurrent('autoRestore fails and names the key, takes nothing older, and w
     await reader.type(recipe('add-old-key'));
     expect(await restore(ground, 'again', last, into)).toMatchObject({ reason: 'Succeeded' });
     expect(await everythingOf(ground, 'c-0')).toEqual(data);
+  }));
+
+test.concurrent('after a loss without the Secrets, no screen offers a new key, and the result names the new CA', () =>
+  server.on('lost', async (ground) => {
+    const { client, namespace } = ground;
+    const readLack = async () => {
+      const { status } = await ground.condition(kinds.store, 's', 'Ready', { reason: 'EncryptionKeyNotFound' });
+      return findCondition(status?.conditions, 'Ready')!.message.match(/save-secrets|openssl/g);
+    };
+    await begin(ground, 'bucket');
+    await takeSnapshot(ground, 'last');
+    await client.delete(kinds.snapshot, { namespace, name: 'last' });
+    await ground.until(kinds.snapshot, 'last', (left) => !left);
+    await client.delete(secrets, { namespace, name: 'archive-keys' });
+    expect(await readLack()).toEqual(['save-secrets', 'openssl']);
+
+    // Only the archive in the bucket tells of the earlier cluster.
+    await loseCluster(ground);
+    await (await removeStore(ground, 's'))();
+    expect(await readLack()).toEqual(['save-secrets']);
+
+    const spec = { ...roomy, tls: {}, autoRestore: { storeName: 's', whenEmpty: 'Wait' } };
+    await ground.create(kinds.cluster, 'c', spec);
+    await ground.create(kinds.client, 'app', { cluster: { name: 'c' }, access: [{ prefix: '/', permission: 'Read' }] });
+    const waiting = await ground.until(kinds.cluster, 'c', (one) => one?.status?.health?.state === 'NeedsYou');
+    expect(waiting!.status!.health!.command).toBe(`kubectl apply -f c-secrets.yaml -n ${namespace}`);
+    await createSecret(ground, 'archive-keys', { data: { '2026-12': keyOf(1) } });
+    const { restoreName } = (await ready(ground)).status!.autoRestore!;
+    const ended = await awaitEnd(ground, restoreName!);
+    expect(ended).toMatchObject({ reason: 'Succeeded', restored: { keys: 1 } });
+    const { printed } = await start({ server, namespace }, status, 'status c').ended;
+    for (const words of [ended.message, printed.replaceAll(/\s+/g, ' ')])
+      expect(words).toMatch(/Its CA is new.* The users of 1 RaftClient are new/);
   }));
 
 test.concurrent.each(places)(

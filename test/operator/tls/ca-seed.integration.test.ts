@@ -6,6 +6,7 @@ import { CA_GENERATION, CA_SINCE } from '../../../src/operator/resources/labels.
 import { until } from '../../setup/until.ts';
 import { put } from '../resources/data.ts';
 import { type Ground, kinds, type Plane, plane, volumeStore } from '../resources/plane.ts';
+import { startEmpty, waits } from '../restores/new-cluster/losing.ts';
 import { certificatesReady, freshClient, MINUTE, secretOf } from './served.ts';
 
 let server: Plane;
@@ -187,6 +188,11 @@ test.concurrent.each(['ours', 'theirs'])(
       const seed = await give(ground, 'c-ca-seed', data, whose === 'ours' ? { labels, annotations } : {});
       await until('the saved CA', async () => (await caOf(ground))['client-ca.crt'] === data!['client-ca.crt']);
       await volumeStore(ground);
+      // The operator's own seed shows an earlier cluster, whose backup this store lacks.
+      if (whose === 'ours') {
+        await waits(ground, 'NoBackupFound');
+        await startEmpty(ground);
+      }
       await ground.condition(kinds.cluster, 'c', 'Ready', { status: 'True' }, 120_000);
       const application = await freshClient(ground, { replicas: 1 });
       await put(application, 'a', '1').finally(() => application.close());

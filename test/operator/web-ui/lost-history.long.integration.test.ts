@@ -16,6 +16,7 @@ import { start } from '../../tools/plugin/typing.ts';
 import { createCluster } from '../changes/archiving.ts';
 import { clientOf, put, valueAt } from '../resources/data.ts';
 import { type Ground, kinds, type Plane, plane, volumeStore } from '../resources/plane.ts';
+import { startEmpty } from '../restores/new-cluster/losing.ts';
 import { openTab, startChromium, type Tab } from './browser.ts';
 import { Place } from './world.ts';
 
@@ -63,7 +64,7 @@ test('a cluster that was created again shows its lost history, and the command b
   // The API server dates the new cluster, in whole seconds.
   const { startTime } = (await server.client.find(kinds.snapshot, shop.ref('old')))!.status!;
   await until('the next second', () => Date.now() >= Date.parse(startTime!) + 1_000);
-  await createCluster(ground, 'lost');
+  await Promise.all([createCluster(ground, 'lost'), startEmpty(ground, 'lost')]);
 
   const again = await open(`cluster/${shop.namespace}/lost/snapshots`);
   await again.page.getByText('Of a lost history').waitFor();

@@ -19,6 +19,7 @@ import {
   loseCluster,
   ready,
   snapshot,
+  startEmpty,
   waits,
   write,
 } from './losing.ts';
@@ -104,6 +105,7 @@ test.concurrent('Confirm waits, a RaftRestore that is left in Git asks, and two 
     });
     await ground.condition(kinds.restore, 'left', 'Complete', { reason: 'NeedsAcknowledgement' });
     await change(ground, { autoRestore: null });
+    await startEmpty(ground);
     await ready(ground);
     expect(await awaitEnd(ground, 'left')).toMatchObject({ reason: 'Rejected' });
     expect(await everythingOf(ground, 'c-0')).toEqual({});

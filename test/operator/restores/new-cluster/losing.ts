@@ -20,6 +20,22 @@ export async function waits(ground: Ground, reason: string) {
   return status!;
 }
 
+/** Sets the annotation that a waiting cluster prints as its last command. */
+export async function startEmpty(ground: Ground, name = 'c') {
+  const waiting = await ground.until(kinds.cluster, name, (one) => !!one?.status?.autoRestore?.askedTime);
+  const [key, value] = waiting!.status!.commands!.at(-1)!.split(' ').at(-1)!.split('=');
+  const metadata = { annotations: { [key!]: value } };
+  await ground.client.patch(kinds.cluster, { namespace: ground.namespace, name }, { metadata });
+}
+
+/** Resolves to the step that brings the store back. Its archives stay. */
+export async function removeStore(ground: Ground, name: string) {
+  const { spec } = (await ground.get(kinds.store, name))!;
+  await ground.client.delete(kinds.store, { namespace: ground.namespace, name });
+  await ground.until(kinds.store, name, (left) => !left);
+  return () => ground.create(kinds.store, name, spec);
+}
+
 export async function deleteCluster(ground: Ground) {
   await ground.client.delete(kinds.cluster, { namespace: ground.namespace, name: 'c' });
   await ground.until(pods, 'c-0', (one) => !one);

@@ -4,7 +4,7 @@ import { explainSilence } from '../../../../src/operator/heartbeat/heartbeat-pla
 import { everythingOf } from '../../resources/data.ts';
 import { createSettledPolicy, type Ground, kinds, type Plane, plane, volumeStore } from '../../resources/plane.ts';
 import { last, restore } from '../changes/archiving.ts';
-import { automatic, change, into, loseCluster, ready, snapshot, waits, write } from './losing.ts';
+import { automatic, change, into, loseCluster, ready, removeStore, snapshot, waits, write } from './losing.ts';
 
 let server: Plane;
 beforeAll(async () => {
@@ -45,12 +45,14 @@ test.concurrent('if a rebuild has missed later data, the next one asks before it
       await snapshot(ground, `in-${store}`, store);
     }
     await loseCluster(ground);
+    const applyStore = await removeStore(ground, 'second');
     await ground.create(kinds.cluster, 'c', automatic);
     const { restoreName } = (await ready(ground)).status!.autoRestore!;
     await ground.condition(kinds.restore, restoreName!, 'Complete', { status: 'True' });
     await write(ground, 'after the fork');
     await snapshot(ground, 'forked');
     await loseCluster(ground);
+    await applyStore();
     await ground.create(kinds.policy, 'p', { ...policy, storeName: 'second' });
     await ground.create(kinds.cluster, 'c', automatic);
     expect(JSON.stringify(await waits(ground, 'BackupUnclear'))).toMatch(

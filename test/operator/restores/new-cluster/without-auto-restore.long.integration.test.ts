@@ -11,7 +11,17 @@ import { start } from '../../../tools/plugin/typing.ts';
 import { everythingOf } from '../../resources/data.ts';
 import { type Ground, kinds, type Plane, plane, volumeStore } from '../../resources/plane.ts';
 import { newCluster, restore, roomy } from '../changes/archiving.ts';
-import { deleteCluster, into, listRestores, loseCluster, ready, snapshot, waits, write } from './losing.ts';
+import {
+  deleteCluster,
+  into,
+  listRestores,
+  loseCluster,
+  ready,
+  removeStore,
+  snapshot,
+  waits,
+  write,
+} from './losing.ts';
 
 let server: Plane;
 beforeAll(async () => {
@@ -96,12 +106,10 @@ test.concurrent('a cluster that comes long before its policy waits, and the prin
 test.concurrent('a store that comes too late reports the missed data, and the printed restore brings them back', () =>
   server.on('late', async (ground) => {
     const data = await loseAllButStore(ground);
-    const { spec } = (await ground.get(kinds.store, 's'))!;
-    await ground.client.delete(kinds.store, { namespace: ground.namespace, name: 's' });
-    await ground.until(kinds.store, 's', (left) => !left);
+    const applyStore = await removeStore(ground, 's');
     await ground.create(kinds.cluster, 'c', roomy);
     expect((await ready(ground)).status!.firstStart?.stores).toEqual([]);
-    await ground.create(kinds.store, 's', spec);
+    await applyStore();
     await ground.create(kinds.policy, 'p', policy);
     const told = await ground.until(kinds.cluster, 'c', (cluster) => cluster?.status?.firstStart?.missed !== undefined);
     expect(told!.status!.health).toMatchObject({ state: 'NeedsYou', summary: 'A store has data that it lacks' });

@@ -141,6 +141,9 @@ test.concurrent('without TLS: a taken name, a new password, a clone, and an auto
     expect(await api.secret()).toEqual(second);
     expect(await rightsOf(ground, second, '/shop/1')).toBe('r-');
     expect(await use(ground, second, (etcd) => valueAt(etcd, '/shop/1'))).toBe('x');
+    const { restoreName } = (await ground.get(kinds.cluster, 'c'))!.status!.autoRestore!;
+    const { status } = await ground.condition(kinds.restore, restoreName!, 'Complete', { status: 'True' });
+    expect(status!.renewed).toBeUndefined();
 
     // A restore that creates a lost cluster again knows nothing of spec.engine, until the manifest is applied again.
     await client.patch(kinds.cluster, { namespace, name: 'c' }, { spec: { engine: { embedded: { users: null } } } });

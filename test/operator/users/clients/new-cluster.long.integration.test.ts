@@ -9,6 +9,7 @@ import type { ResourceType } from '../../../../src/kube/objects.ts';
 import { until } from '../../../setup/until.ts';
 import { allKinds, bringBack, removeObjects, saveObjects } from '../../resources/bring-back.ts';
 import { type Ground, kinds, type Plane, plane } from '../../resources/plane.ts';
+import { startEmpty } from '../../restores/new-cluster/losing.ts';
 import { application, right, rightsOf } from './application.ts';
 
 let server: Plane;
@@ -60,6 +61,7 @@ test.concurrent('a cluster that starts empty has authentication on before its Se
     await ground.until(persistentVolumeClaims, 'data-c-0', (one) => one === undefined);
     await allowTwoClaims(ground);
     await ground.create(kinds.cluster, 'c', { ...spec, replicas: 3 });
+    await startEmpty(ground);
 
     await until('the Service', () => leadsToMember(ground));
     expect(await ground.get(pods, 'c-0')).toHaveProperty('status.podIP');
