@@ -84,8 +84,12 @@ test.concurrent('a deleted CA comes back from the copy, also at each step of rep
     const leaked = await expectReturn();
 
     await certificatesReady(ground, { reason: 'Valid' });
-    await ground.until(kinds.cluster, 'c', (one) => one?.status?.certificatesChecked !== undefined);
-    await ground.stopOperator();
+    // The operator drops that record for a moment, when it sees the new Secret.
+    await until('an operator that has stopped with the certificates checked', async () => {
+      await ground.until(kinds.cluster, 'c', (one) => one?.status?.certificatesChecked !== undefined);
+      await ground.stopOperator();
+      return (await ground.get(kinds.cluster, 'c'))?.status?.certificatesChecked ?? void (await ground.startOperator());
+    });
     for (const name of ['c-ca', 'c-server-tls', 'c-peer-tls', 'c-client-tls']) await remove(ground, name);
     await ground.startOperator();
     await ground.until(secrets, 'c-server-tls', Boolean);
