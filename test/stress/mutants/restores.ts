@@ -112,7 +112,7 @@ export const restores: readonly Mutant[] = [
     changes: [
       {
         file: 'operator/restores/in-place/comparing-members.ts',
-        from: ' ?? compareUsers(underway, compared)',
+        from: ' ?? compareBeginners(underway, compared)',
         to: '',
       },
     ],

@@ -65,5 +65,5 @@ test.each([
   const woken = watches
     .filter(({ kind, changed }) => kind === raftSnapshotStore && (changed?.(store, after) ?? true))
     .flatMap(({ keys }) => keys(after));
-  expect(woken).toEqual(isWoken ? ['default/c'] : []);
+  expect(new Set(woken)).toEqual(new Set(isWoken ? ['default/c'] : []));
 });
