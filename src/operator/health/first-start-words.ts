@@ -49,7 +49,7 @@ function explainEmptyStart(firstStart: FirstStart): string {
 export const isWorthTelling = ({ stores, acceptedUntil }: FirstStart): boolean =>
   acceptedUntil !== undefined || stores.some(({ location, message }) => (location ?? message) !== undefined);
 
-const describeSilent = ({ stores }: FirstStart): string[] =>
+export const describeSilent = ({ stores }: FirstStart): string[] =>
   stores.flatMap(({ name, message }) => (message ? `Store ${name} did not tell what it has: ${message}` : []));
 
 /** The screens show it for a week. `isRestoreShown`: another line says which data the cluster was restored with. */

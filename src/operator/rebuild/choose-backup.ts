@@ -26,7 +26,7 @@ interface Silence {
 }
 
 /** With neither `found` nor `silence`, its answer is under way. */
-export interface StoreAnswer extends Pick<SearchedStore, 'name' | 'field' | 'policyName' | 'copyOf'> {
+export interface StoreAnswer extends Pick<SearchedStore, 'name' | 'field' | 'policyName' | 'copyOf' | 'wasOffered'> {
   readonly found?: FoundBackups | undefined;
   readonly silence?: Silence | undefined;
 }
@@ -95,7 +95,7 @@ export function chooseBackup(answers: readonly StoreAnswer[], cluster: RaftClust
   // The backup of an earlier empty start would be another empty start.
   const passesOverBlank = spec.autoRestore === undefined || expectsData(cluster, hasSeed);
   const verdict: Verdict = passesOverBlank && holders.every(isBlank) ? { kind: 'Empty' } : compare(holders, answers);
-  const needed = silent.filter(isNamed).find((store) => !isDispensable(store));
+  const needed = silent.find((store) => store.wasOffered || (isNamed(store) && !isDispensable(store)));
   if (needed) return { kind: 'Silent', store: needed, offers: listOffers(verdict) };
   const awaited = silent.filter(isNamed).find(({ silence }) => !silence.isDenied && !silence.isOverdue);
   if (awaited && verdict.kind === 'Restore') return { kind: 'Looking', storeName: awaited.name };

@@ -15,6 +15,8 @@ export interface SearchedStore {
   readonly policyName?: string;
   /** When the object with that field was created, in milliseconds. */
   readonly namedAt?: number;
+  /** It is unnamed, and a person was asked about its backup. Its silence must not answer for them. */
+  readonly wasOffered?: boolean;
   /** For a store that only gets copies: the stores of their originals. */
   readonly copyOf?: readonly string[];
 }
@@ -52,7 +54,10 @@ export function listSearchedStores(
       })),
     ),
   ];
-  const searched = [...named, ...others.toSorted().map((name) => ({ name }))];
+  const { offeredStores = [], restoreName } = cluster.status?.autoRestore ?? {};
+  const offered = restoreName === undefined ? offeredStores : [];
+  const unnamed = [...offered, ...others].sort().map((name) => ({ name, wasOffered: offered.includes(name) }));
+  const searched = [...named, ...unnamed];
   return searched.filter((store) => searched.find(({ name }) => name === store.name) === store);
 }
 

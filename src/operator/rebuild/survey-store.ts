@@ -60,8 +60,7 @@ export const surveyStore = (surveyor: Surveyor, surveyed: SurveyedStore, now: Da
 function askUnnamedStore(surveyor: Surveyor, surveyed: SurveyedStore, now: Date): Survey {
   const { silence, ...survey } = askStore(surveyor, surveyed, now);
   const { name, store, dueInMs } = surveyed;
-  // Once a person has to choose, silence must not choose for them.
-  if (survey.found || surveyor.cluster.status?.autoRestore?.offeredStores?.includes(name)) return survey;
+  if (survey.found || surveyed.wasOffered) return { ...survey, silence };
   const isUnready = findCondition(store?.status?.conditions, 'Ready')?.status === 'False';
   if (silence && (isUnready || survey.hasFailed || silence.isDenied || silence.isRefused))
     return { ...survey, silence };

@@ -216,6 +216,7 @@ async function observe(
     store,
     target,
     hasNewCa: mine && hasNewCa(mine, views.secrets.get(keyBeside(mine, secretNames.authority(mine.metadata.name)))),
+    clockAheadMs: deps.client.aheadMs,
     targetClients: views.clients.byIndex('cluster', targetKey),
     newestOf: sourceCluster && !awaitsData(sourceCluster) ? sourceCluster : undefined,
     sourcePolicies: newest && views.policies.cache.byIndex('cluster', keyBeside(restore, newest.clusterName)),

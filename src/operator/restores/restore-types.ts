@@ -31,6 +31,8 @@ export interface RestoreObserved extends ServersObserved {
   readonly store?: Live<RaftSnapshotStore>;
   /** The RaftCluster with the target's name. */
   readonly target?: Live<RaftCluster>;
+  /** By how much the operator's clock is ahead of the API server's. */
+  readonly clockAheadMs?: number;
   /** The target has created its CA, and has not taken it from a seed. */
   readonly hasNewCa?: boolean;
   readonly targetClients?: readonly Live<RaftClient>[];

@@ -230,7 +230,7 @@ test.concurrent('after a loss without the Secrets, no screen offers a new key, a
     await ground.create(kinds.cluster, 'c', spec);
     await ground.create(kinds.client, 'app', { cluster: { name: 'c' }, access: [{ prefix: '/', permission: 'Read' }] });
     const waiting = await ground.until(kinds.cluster, 'c', (one) => one?.status?.health?.state === 'NeedsYou');
-    expect(waiting!.status!.health!.command).toBe(`kubectl apply -f c-secrets.yaml -n ${namespace}`);
+    expect(waiting!.status!.health!.command).toBe(`kubectl create -f c-secrets.yaml -n ${namespace}`);
     await createSecret(ground, 'archive-keys', { data: { '2026-12': keyOf(1) } });
     const { restoreName } = (await ready(ground)).status!.autoRestore!;
     const ended = await awaitEnd(ground, restoreName!);

@@ -256,6 +256,7 @@ test.each(['hangs', 'fails', 'not ready', 'absent'] as const)(
     rebuild.stores = fate === 'absent' ? [] : [storeOf('far', fate !== 'not ready')];
     rebuild.answerDueInMs = 0;
     expect([await outcome(700), await outcome(900)]).toEqual(['BackupFound', 'BackupFound']);
+    expect(findCondition(rebuild.status?.conditions, 'Ready')!.message).toContain('gives no answer now');
   },
 );
 
@@ -286,6 +287,14 @@ test.each<[string, Answers, object | undefined, string]>([
   expect(await outcome(1)).toBe('empty');
 });
 
+test('beside a seed, the repair of a broken store that nothing names comes first', async () => {
+  const { rebuild, settle } = besideUnnamed({ far: 'not ready' });
+  rebuild.hasSeed = true;
+  const { health, conditions } = await settle(0);
+  expect(health?.command).toBe('kubectl describe raftsnapshotstore far -n default');
+  expect(findCondition(conditions, 'Ready')!.message).toContain('Store far did not tell');
+});
+
 test('the printed annotation does not start the next cluster of this name empty', async () => {
   const { rebuild, outcome } = begin({ s: written });
   rebuild.annotations = {
@@ -300,7 +309,7 @@ test.each(['SecretNotFound', 'EncryptionKeyNotFound'])(
     const { rebuild, settle } = begin({}, [], { storeName: 's', whenEmpty: 'Wait' });
     rebuild.stores = [{ ...storeOf('s'), status: { conditions: [condition('Ready', 'False', reason)] } }];
     await settle(0);
-    const command = 'kubectl apply -f c-secrets.yaml -n default';
+    const command = 'kubectl create -f c-secrets.yaml -n default';
     expect((await settle(31)).health).toMatchObject({ state: 'NeedsYou', command });
   },
 );

@@ -541,6 +541,18 @@ describe('after verification', () => {
     expect(events(all)).toEqual(['RestoreCompleted']);
   });
 
+  test.each([
+    ['default/c2/a.snap', { ca: true, users: 0 }],
+    ['default/other/a.snap', undefined],
+  ])('the result of a rebuild from changes after %s tells what is new: %j', (baseKey, renewed) => {
+    const { key: _, ...facts } = created.restore.status!.archive!;
+    const archive = { ...facts, storeName: 's', changes: { baseKey, key: 'default/c2/changes/', count: 2 } };
+    const source = { moment: { clusterName: 'c2', storeName: 's', last: true } };
+    const restore = restoreOf(source, { ...created.restore.status, archive } as never);
+    const ended = look({ ...serving, restore, fingerprints: equal, write: { taken: true }, hasNewCa: true });
+    expect([complete(ended)?.reason, statusOf(ended)?.renewed]).toEqual(['Succeeded', renewed]);
+  });
+
   test('and only when the cluster accepts writes; until then it gives the reason and what to do', () => {
     const tried = look({ ...serving, fingerprints: equal });
     expect(complete(tried)).toMatchObject({ status: 'False', reason: 'ProvingWrite' });

@@ -19,7 +19,7 @@ import { phrasesOfExisting } from '../restore-types.ts';
 import { planSafetySnapshot } from '../source/safety-snapshot.ts';
 import { planSource } from '../source/verifying-archive.ts';
 import { goalOf } from './goal.ts';
-import { noteWait } from './long-wait.ts';
+import { isSeenLate, noteWait } from './long-wait.ts';
 import { beginWithoutData } from './lost-disks.ts';
 import { findMomentInMembers } from './moment-in-members.ts';
 import { findInPlaceObstacle, goalObstacle } from './obstacles.ts';
@@ -66,13 +66,20 @@ function planBeginning(seen: WithCluster, now: Date): RestorePlan {
   );
 }
 
-function recordOrder({ restore, target, replacedLineage }: WithCluster, now: Date): RestorePlan {
+function recordOrder(observed: WithCluster, now: Date): RestorePlan {
+  const { restore, target, replacedLineage } = observed;
+  const isLate = isSeenLate(observed, now);
   const { lineage = 1, revision } = target.status ?? {};
-  const orderedFor = { uid: target.metadata.uid, lineage: replacedLineage ?? lineage, revision };
+  const orderedFor = {
+    uid: target.metadata.uid,
+    lineage: replacedLineage ?? lineage,
+    revision: isLate ? undefined : revision,
+  };
   const message = `RaftCluster "${target.metadata.name}" is looked at`;
   const verifying = { type: 'Complete', status: 'False', reason: 'Verifying', message } as const;
   const status = restoreStatus(restore, restore.status?.conditions ? [] : [verifying], now, { orderedFor });
-  return { actions: [{ kind: 'status', status }], requeueAfterMs: REQUEUE_NOW };
+  const waited = isLate && { longWaitSince: restore.metadata.creationTimestamp };
+  return { actions: [{ kind: 'status', status: { ...status, ...waited } }], requeueAfterMs: REQUEUE_NOW };
 }
 
 function stop(observed: ExistingObserved, { reason, message, isFinal, acknowledge }: Obstacle, now: Date): RestorePlan {

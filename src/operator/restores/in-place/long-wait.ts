@@ -31,6 +31,10 @@ export function noteWait(observed: WithCluster, plan: RestorePlan, now: Date): R
   return { actions: [{ kind: 'status', status }], requeueAfterMs: REQUEUE_NOW };
 }
 
+/** A restore that the operator first sees so late has waited for the operator's repair. */
+export const isSeenLate = ({ restore, clockAheadMs = 0 }: WithCluster, now: Date): boolean =>
+  now.getTime() - clockAheadMs - Date.parse(restore.metadata.creationTimestamp) >= LONG_WAIT_MS;
+
 /** Without a recorded revision, nothing shows that clients have not written. */
 export function explainLongWait({ restore: { status = {} }, target }: WithCluster): string | undefined {
   const { longWaitSince, orderedFor: { revision } = {} } = status;

@@ -6,13 +6,13 @@
 import type { NewClusterSpec, RaftCluster } from '../../../api/cluster.ts';
 import { type Condition, findCondition, isTrue } from '../../../api/conditions.ts';
 import { apiVersion } from '../../../api/meta.ts';
-import { type RaftRestoreStatus, targetName, toOrigin } from '../../../api/restore.ts';
+import { baseKeyOf, type RaftRestoreStatus, targetName, toOrigin } from '../../../api/restore.ts';
 import type { AsWritten } from '../../../api/schema.ts';
 import { capitalize } from '../../../base/capitalize.ts';
 import { OPERATOR_USER } from '../../../engines/engine.ts';
 import { lettingIn } from '../../../engines/missing-rights.ts';
 import { profileOf } from '../../../engines/register.ts';
-import { keyOf, type Live, ownedBy } from '../../../kube/objects.ts';
+import { type Live, ownedBy } from '../../../kube/objects.ts';
 import type { ManifestOf } from '../../../kube/shapes.ts';
 import { describeRenewed, findDataTime } from '../../health/restore-words.ts';
 import { adviseRestart, nameClients } from '../../resources/clients/affected-clients.ts';
@@ -30,7 +30,7 @@ import {
 import { memberNames } from '../../resources/names.ts';
 import { type Ancestor, withMarksCure } from '../../resources/pods/inheritance.ts';
 import { sizeRestoreTest } from '../../resources/pods/sizing.ts';
-import { chooseLeaseEnds, describeEndedKeys } from '../../resources/replacement/restore-rules.ts';
+import { chooseLeaseEnds, describeEndedKeys, isOfOwnName } from '../../resources/replacement/restore-rules.ts';
 import { counted, listedMember } from '../../resources/words/units.ts';
 import { note } from '../../runtime/event-words.ts';
 import {
@@ -285,12 +285,12 @@ function proveWrite(observed: NewClusterObserved, archive: Archive, target: Live
 /** A clone has had no applications. A RaftClient that was created again has another user, since its UID names that. */
 function findRenewed(
   { restore, inStore = [], hasNewCa: ca = false, targetClients = [] }: NewClusterObserved,
-  { key = '' }: Archive,
+  archive: Archive,
   target: RaftCluster,
 ): RaftRestoreStatus['renewed'] {
   const dataAt = Date.parse(findDataTime(restore, inStore) ?? '');
   const users = targetClients.filter(({ metadata }) => !(Date.parse(metadata.creationTimestamp) <= dataAt)).length;
-  return key.startsWith(`${keyOf(target)}/`) && (ca || users > 0) ? { ca, users } : undefined;
+  return isOfOwnName(target, baseKeyOf(archive)) && (ca || users > 0) ? { ca, users } : undefined;
 }
 
 export type MemberComparison =

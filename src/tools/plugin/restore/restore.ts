@@ -205,7 +205,11 @@ const listSnapshots = (session: Session) => session.visible(raftSnapshot).catch(
 
 async function tellRestored(session: Session, run: RaftRestore): Promise<void> {
   const cluster = run.status?.restored ? undefined : await session.cluster(targetName(run)).catch(() => undefined);
-  const after = cluster && { status: cluster.status, keys: await readKeyCount(session, cluster) };
+  // etcd still counts the keys that have ended with their leases.
+  const after = cluster && {
+    status: cluster.status,
+    keys: run.status?.endedKeys ? undefined : await readKeyCount(session, cluster),
+  };
   const sentences = describeRestoredData(run, await listSnapshots(session), after)?.split(/(?<=\.) /) ?? [];
   // The result begins with what the operator knows of this.
   const news = sentences.filter((sentence) => !runRow(run).message.includes(sentence));

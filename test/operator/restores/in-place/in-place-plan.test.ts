@@ -170,6 +170,16 @@ describe('a restore that has waited', () => {
     expect(reasonOf(settle(begun, 30, { jobs }))).toBe(reason);
   });
 
+  test.each([
+    [9, 0, 'Verifying'],
+    [10, 0, 'NeedsAcknowledgement'],
+    [60, 55, 'Verifying'],
+  ])('for the operator, %i minutes by a clock that is %i ahead: %s', (minutes, ahead, reason) => {
+    const { status: _, ...unseen } = restoreInto(source);
+    const restore = { ...unseen, metadata: { ...unseen.metadata, creationTimestamp: now.toISOString() } };
+    expect(reasonOf(settle(restore, minutes, { clockAheadMs: ahead * 60_000 }))).toBe(reason);
+  });
+
   test('under an earlier release counts from its creation', () => {
     const stored = restoreInto(source, { conditions: [condition('Complete', 'False', 'StoreNotReady')] });
     const createdAt = (Date.parse(stored.metadata.creationTimestamp) - now.getTime()) / 60_000;

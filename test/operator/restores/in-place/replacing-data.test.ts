@@ -83,7 +83,8 @@ class World {
     this.trouble = trouble;
     const { metadata, ...rest } = restoreOf({ snapshotName: 'n' }, status);
     const target = { cluster: { name: 'c' } };
-    this.restore = { ...rest, metadata, spec: { ...rest.spec, target } } as Live<RaftRestore>;
+    const created = { ...metadata, creationTimestamp: now.toISOString() };
+    this.restore = { ...rest, metadata: created, spec: { ...rest.spec, target } } as Live<RaftRestore>;
     this.members = [0, 1, 2].slice(0, trouble.size).map((ordinal) => ({
       name: `c-${ordinal}`,
       lineage: 1,

@@ -143,11 +143,12 @@ describe.each(engines)('$type', (engine) => {
         'raftcluster demo': `raftcluster c -n ${ground.namespace}`,
         embedded: engine.type.toLowerCase(),
       };
-      await (await Reader.of(server.kubeconfig, places)).type(recipe('turn-users-off'));
-      await client.losesCertificate();
+      const typing = (await Reader.of(server.kubeconfig, places)).type(recipe('turn-users-off'));
+      await ground.condition(kinds.cluster, 'c', 'CertificatesReady', { reason: 'ReplacingCA' });
       // Each step waits two minutes for the kubelets.
       for (const step of ['next-client-ca.crt', 'previous-client-ca.crt']) {
         await ground.until(secrets, 'c-ca', (secret) => secret?.data?.[step] !== undefined);
+        expect(JSON.stringify((await ground.get(kinds.cluster, 'c'))!.spec.engine)).toContain('"enabled":true');
         ground.clock.aheadMs += SPREAD_MS;
         await ground.client.patch(
           kinds.cluster,
@@ -160,6 +161,8 @@ describe.each(engines)('$type', (engine) => {
         'c-client-tls',
         (secret) => !textAt(secret!, 'ca.crt')!.includes(textAt(withdrawn, 'ca.crt')!),
       );
+      await typing;
+      await client.losesCertificate();
       const owner = (await ground.get(secrets, 'c-client-tls'))!;
       const thief = { ...withdrawn, data: { ...withdrawn.data, 'ca.crt': owner.data!['ca.crt']! } };
       const read = (secret: Secret) => use(ground, secret, (etcd) => valueAt(etcd, '/shop/pears'));

@@ -15,6 +15,7 @@ import type { Live, Manifest } from '../../../../kube/objects.ts';
 import {
   describeFirstStart,
   describeSearch,
+  describeSilent,
   isWorthTelling,
   startEmptyCommand,
 } from '../../../health/first-start-words.ts';
@@ -179,7 +180,9 @@ function lookForBackup(waiting: Waiting, now: Date): Step {
 }
 
 function noteOffered({ status }: RaftCluster, surveys: readonly Survey[]): Step | undefined {
-  const offered = surveys.filter((survey) => !isNamed(survey) && survey.found && 'spans' in survey.found);
+  const offered = surveys.filter((survey) =>
+    survey.found ? !isNamed(survey) && 'spans' in survey.found : survey.wasOffered,
+  );
   if (offered.length === 0 && !status?.autoRestore?.offeredStores) return undefined;
   return { record: { offeredStores: offered.slice(0, MAX_SEARCHED_STORES).map(({ name }) => name) } };
 }
@@ -217,6 +220,13 @@ function waitForStore(waiting: Waiting, store: SilentStore, offers: readonly Off
   const { name, field, silence } = store;
   const { reason } = silence;
   const cause = upTo(1500, silence.message).replace(/\.$/, '');
+  if (store.wasOffered)
+    return askPerson(
+      waiting,
+      'BackupFound',
+      `RaftSnapshotStore "${name}" had a backup of this cluster, and gives no answer now: ${cause}`,
+      offers,
+    );
   const why =
     reason === 'StoreNotListed'
       ? `no member starts until RaftSnapshotStore "${name}" tells whether it has a backup: ${cause}. The operator tries again`
@@ -242,8 +252,9 @@ function startEmpty(waiting: Waiting, surveys: readonly Survey[], now: Date): St
   const search = upTo(2048, describeSearch(firstStart));
   const lack = search
     ? `there is no backup with data under this name in ${search}. Check the name, the bucket and the prefix`
-    : 'no store of this namespace shows a backup. If you have backups, apply their RaftSnapshotStore';
-  return askPerson(waiting, 'NoBackupFound', `${cause}, and ${lack}`, []);
+    : 'no store of this namespace shows a backup. If you have backups, apply their RaftSnapshotStore and its Secrets';
+  const why = [`${cause}, and ${lack}`, ...describeSilent(firstStart).slice(0, 2)].join('. ');
+  return askPerson(waiting, 'NoBackupFound', why, []);
 }
 
 /** Undefined if the restore may begin without a person. */

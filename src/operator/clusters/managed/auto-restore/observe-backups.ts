@@ -57,8 +57,7 @@ export async function observeBackups(
           stores: mayChoose ? views.stores.cache.byIndex('namespace', metadata.namespace ?? '') : [],
           hasSeed: false,
         };
-  const offered = (mayChoose && status?.autoRestore?.offeredStores) || [];
-  const others = [...stores.map(({ metadata }) => metadata.name), ...offered];
+  const others = stores.map(({ metadata }) => metadata.name);
   const keys = new Set([
     keyBeside(cluster, name),
     ...views.restores.cache.byIndex('target', keyOf(cluster)).map(keyOf),

@@ -7,7 +7,7 @@ import { restoreLastCommand, startEmptyCommand } from '../../../health/first-sta
 import { MISSING_STORE_CURE } from '../../../health/store-troubles.ts';
 import { expectsData, type Offer, type SilentStore } from '../../../rebuild/choose-backup.ts';
 import { type Advised, advise, offerSteps } from '../../../resources/conditions/advice.ts';
-import { lacksSecret, SAVED_SECRETS } from '../../../resources/stores/store-readiness.ts';
+import { isReadable, lacksSecret, SAVED_SECRETS } from '../../../resources/stores/store-readiness.ts';
 import type { ClusterObserved } from '../cluster-observe.ts';
 import type { BackupsObserved } from './observe-backups.ts';
 
@@ -17,10 +17,15 @@ export type Waiting = ClusterObserved & { readonly backups: BackupsObserved };
 
 /** Repairs come first, and the loss last. With several histories, there is a restore for each. */
 export function offerData({ cluster, backups }: Waiting, why: string, offers: readonly Offer[]): Advised {
-  const locked = backups.stores.find(({ store }) => findCondition(store?.status?.conditions, DECRYPTS))?.store;
-  const repair = locked && {
-    words: `First bring back the encryption key, from ${SAVED_SECRETS}. The store's condition ${DECRYPTS} says how:`,
-    command: describeStoreCommand(namedAs(locked)),
+  const stores = backups.stores.flatMap(({ store }) => store ?? []);
+  const locked = stores.find(({ status }) => findCondition(status?.conditions, DECRYPTS));
+  // Beside a backup that can be restored, the repair of another store can wait.
+  const broken = locked ?? (offers.length === 0 && stores.find((store) => !isReadable(store)));
+  const repair = broken && {
+    words: locked
+      ? `First bring back the encryption key, from ${SAVED_SECRETS}. The store's condition ${DECRYPTS} says how:`
+      : 'First repair the store, as its condition Ready says:',
+    command: describeStoreCommand(namedAs(broken)),
   };
   const look = offers.length !== 1 && {
     words: offers.length === 0 ? 'To see its backups:' : 'To compare them first:',
@@ -53,10 +58,11 @@ export function offerRepair(
   if (silence.isRefused)
     return advise(`${why}. To change the store`, kubectlCommand('edit', 'RaftSnapshotStore', store));
   const { status } = backups.stores.find((searched) => searched.name === name)?.store ?? {};
+  // `kubectl apply` would also replace an encryption key that is newer than the file.
   if (expectsData(cluster, backups.hasSeed === true) && lacksSecret(status))
     return advise(
-      `${why}. To apply your saved Secrets, with the name that you gave their file`,
-      `kubectl apply -f ${named.name}-secrets.yaml -n ${named.namespace}`,
+      `${why}. To add the missing Secrets from your saved file (AlreadyExists is no fault)`,
+      `kubectl create -f ${named.name}-secrets.yaml -n ${named.namespace}`,
     );
   // The message has the cure of a store that exists.
   if (silence.reason !== 'StoreNotFound') return { message: why };
