@@ -445,6 +445,8 @@ export const reasons: Vocabulary['reasons'] = {
   'RaftCompaction: `Complete`': {
     NothingDone:
       'The run has ended, and has deleted no old revisions and defragmented no member. The message says why.',
+    WaitingForBackup:
+      'A policy first takes [a snapshot of the old revisions](../run/compaction.md#near-the-quota). Wait.',
     WaitingForSnapshot:
       'A snapshot of the cluster is running, or a restore is comparing its data. The compaction starts after that.',
     WaitingForChanges:

@@ -95,10 +95,13 @@ const nearQuota = Type.Object(
       }),
     ),
     keepSeconds: Type.Optional(
-      integer('The age up to which such a compaction keeps revisions, in seconds. Default: what the policy keeps.', {
-        minimum: 1,
-        maximum: 31_536_000,
-      }),
+      integer(
+        'The age up to which such a compaction keeps revisions, in seconds. Default: what the policy keeps, or else five minutes.',
+        {
+          minimum: 1,
+          maximum: 31_536_000,
+        },
+      ),
     ),
   },
   {
@@ -111,13 +114,10 @@ const nearQuota = Type.Object(
   },
 );
 
-/** The fields of a policy that decide what happens near the quota. */
-export type NearQuotaSpec = Pick<RaftCompactionPolicySpec, keyof typeof work | 'nearQuota'>;
-
-/** `spec.nearQuota` with its defaults. A policy that only defragments keeps all history here too. */
-export function fillNearQuota(spec: NearQuotaSpec) {
+/** What one policy says about the compaction near the quota. */
+export function fillNearQuota(spec: Partial<RaftCompactionPolicySpec>) {
   const { percent = DEFAULT_PERCENT, ...own } = spec.nearQuota ?? {};
-  const { keepRevisions, keepSeconds } = deletesHistory(spec) && deletesHistory(own) ? own : spec;
+  const { keepRevisions, keepSeconds } = deletesHistory(own) ? own : spec;
   return { percent, keepRevisions, keepSeconds };
 }
 
@@ -130,7 +130,7 @@ export const compactionSpec = Type.Object(
     ...work,
     urgentBecause: Type.Optional(
       text(
-        'Why the compaction is urgent. The operator sets this near the quota. An urgent compaction waits neither for a member that is down, nor for changes to be archived. Default: it is not urgent.',
+        'Why the compaction is urgent. The operator sets this near the quota. An urgent compaction does not wait for a member that is down. It waits for a backup only up to 95 % of the quota. Default: it is not urgent.',
         1024,
       ),
     ),
@@ -208,11 +208,7 @@ export const compactionPolicySpec = Type.Object(
   },
   {
     description: 'When to compact, which old revisions to keep, and which members to defragment.',
-    ...rules(...workRules, {
-      rule: 'has(self.keepRevisions) || has(self.keepSeconds) || !has(self.nearQuota) || !(has(self.nearQuota.keepRevisions) || has(self.nearQuota.keepSeconds))',
-      message:
-        'spec.nearQuota must not have keepRevisions or keepSeconds unless spec has one too: a policy that only defragments never compacts',
-    }),
+    ...rules(...workRules),
   },
 );
 

@@ -94,5 +94,11 @@ export const keyDropsStatus = {
         'The interim snapshots that the policy took because the number of keys fell. While it keeps falling, the pauses between them grow, up to an hour.',
     }),
   ),
+  snapshotsNearQuota: Type.Optional(
+    Type.Object(series, {
+      description:
+        'The interim snapshots that the policy took before compactions near the quota. While these keep coming, the pauses between them grow, up to an hour.',
+    }),
+  ),
   keysComparedTime: Type.Optional(time('The snapshots up to this time were compared with the ones before them.')),
 };

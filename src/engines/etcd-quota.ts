@@ -18,6 +18,7 @@ export interface SpaceMetrics {
   /** Negative: the member has no quota. */
   readonly quotaBytes?: number | undefined;
   readonly usedBytes?: number | undefined;
+  readonly compactRevision?: number | undefined;
 }
 
 export async function readSpaceMetrics(
@@ -30,6 +31,7 @@ export async function readSpaceMetrics(
     ? {
         quotaBytes: read('etcd_server_quota_backend_bytes'),
         usedBytes: read('etcd_mvcc_db_total_size_in_use_in_bytes'),
+        compactRevision: read('etcd_debugging_mvcc_compact_revision'),
       }
     : {};
 }

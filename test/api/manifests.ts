@@ -892,10 +892,6 @@ export const refused: readonly Refused[] = [
   refuse(compaction({ clusterName: undefined }), 'spec.clusterName', 'Required value'),
   refuse(compactionPolicy({ nearQuota: { percent: 100 } }), 'spec.nearQuota.percent'),
   refuse(compactionPolicy({ nearQuota: { keepSeconds: 1, keepRevisions: 1 } }), 'spec.nearQuota must have at most one'),
-  refuse(
-    compactionPolicy({ keepSeconds: undefined, defragment: {}, nearQuota: { keepSeconds: 1 } }),
-    'a policy that only defragments never compacts',
-  ),
   refuse(application({ access: [{ ...shop, prefix: '' }] }), 'spec.access[0].prefix'),
   refuse(
     application({ secretTemplate: { labels: { 'app.kubernetes.io/managed-by': 'me' } } }),

@@ -14,6 +14,7 @@ export const recordNote = Type.Object({
   copyOf: Type.Optional(text('The key of the archive that it has copied.', 1024)),
   isBase: Type.Optional(flag('Whether archived changes may have had no other snapshot to build on.')),
   isInterim: Type.Optional(flag('Whether it was taken only to make restores shorter.')),
+  isBeforeCompaction: Type.Optional(flag('Whether it has saved revisions that a compaction then deleted.')),
   lockedUntil: Type.Optional(time('When the lock of the archive ends.')),
 });
 export type RecordNote = Type.Static<typeof recordNote>;

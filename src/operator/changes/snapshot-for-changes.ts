@@ -12,8 +12,8 @@ import type { RaftSnapshotPolicy, RaftSnapshotPolicyStatus } from '../../api/pol
 import type { RaftSnapshot } from '../../api/snapshot.ts';
 import { MINUTE_MS } from '../../base/time-units.ts';
 import { isSound } from '../resources/backups/restorable.ts';
+import { continueSeries, MAX_PAUSE_MS, msSince } from '../resources/backups/snapshot-series.ts';
 import { BASE } from '../resources/labels.ts';
-import { continueSeries, MAX_PAUSE_MS, msSince } from './snapshot-series.ts';
 
 /** The pod finds a new archive in the store within this time. */
 const NOTICED_MS = 3 * MINUTE_MS;

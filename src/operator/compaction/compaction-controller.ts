@@ -19,6 +19,7 @@ import { RunMemory } from './compaction-memory.ts';
 import { observeCompaction } from './compaction-observe.ts';
 import { hasEnded, planCompaction } from './compaction-plan.ts';
 import type { RevisionMemory } from './revision-history.ts';
+import type { SampleSource } from './revision-sampler.ts';
 
 const COMPACTION_CONTROLLER = 'compaction';
 
@@ -28,6 +29,7 @@ const CONFLICT_RETRY_MS = 50;
 export function compactionController(
   deps: Dependencies,
   revisions: RevisionMemory,
+  members: SampleSource['members'],
 ): ControllerDefinition<RaftCompaction> {
   const { views } = deps;
   const runs = new Map<Key, RunMemory>();
@@ -40,7 +42,7 @@ export function compactionController(
     }
     const memory = runs.get(key) ?? new RunMemory();
     runs.set(key, memory);
-    const observed = await observeCompaction(deps, memory, revisions, compaction, context.signal);
+    const observed = await observeCompaction(deps, memory, revisions, members, compaction, context.signal);
     const { actions, requeueAfterMs } = planCompaction(observed, new Date(context.now));
     try {
       await act(deps, memory, observed, actions, context);

@@ -16,10 +16,13 @@ import { isReading } from '../resources/conditions/outcome.ts';
 import { anyCluster, type Dependencies } from '../resources/dependencies.ts';
 import { PUT_BACK_HISTORY_MS, STANDSTILL_MS } from '../resources/replacement/deadlines.ts';
 import { hasSpaceAlarm, isCure } from '../resources/space/space.ts';
+import { findAwaitedPolicy } from './await-backup.ts';
 import { describeEngineError, type RunMemory, refusalOf } from './compaction-memory.ts';
 import { type CompactionObserved, type Unable, wantsMembers } from './compaction-plan.ts';
 import { type Archiving, weighsFreeSpace } from './compaction-work.ts';
+import { isPressed } from './near-quota-plan.ts';
 import { merge, past, type RevisionMemory, runSamples, type Samples } from './revision-history.ts';
+import type { SampleSource } from './revision-sampler.ts';
 
 /** Includes the access to members that steps need. */
 export interface CompactionSeen extends CompactionObserved {
@@ -30,6 +33,7 @@ export async function observeCompaction(
   deps: Dependencies,
   memory: RunMemory,
   revisions: RevisionMemory,
+  members: SampleSource['members'],
   compaction: Live<RaftCompaction>,
   signal: AbortSignal,
 ): Promise<CompactionSeen> {
@@ -37,13 +41,31 @@ export async function observeCompaction(
   const clusterKey = keyOf({ namespace: compaction.metadata.namespace ?? '', name: compaction.spec.clusterName });
   const cluster = anyCluster(views, clusterKey);
   const type = engineTypeOf(cluster);
+  const samples = samplesOf(deps, revisions, compaction, cluster);
+  const archiving = listArchiving(deps, clusterKey);
+  const seen = cluster && {
+    cluster,
+    samples,
+    archiving,
+    answers: members(clusterKey),
+    policies: views.policies.byIndex('cluster', clusterKey),
+    snapshots: views.snapshots.byIndex('cluster', clusterKey),
+  };
+  const isUrgent = isCure(compaction, cluster);
   const known: Omit<CompactionSeen, 'live'> = {
     compaction,
     cluster,
-    readers: readersOf(deps, clusterKey, cluster, isCure(compaction, cluster)),
+    readers: readersOf(
+      deps,
+      clusterKey,
+      cluster,
+      isUrgent,
+      seen && !(isUrgent && isPressed(seen)) ? seen.snapshots : [],
+    ),
+    awaitedPolicy: seen && findAwaitedPolicy(compaction, seen, new Date(clock.now())),
     quotaBounds: type ? profileOf(type).quotaBounds : 'sizeBytes',
-    samples: samplesOf(deps, revisions, compaction, cluster),
-    archiving: listArchiving(deps, clusterKey),
+    samples,
+    archiving,
     failure: memory.failure(clock.monotonic()),
   };
   if (!cluster || !wantsMembers(known)) return known;
@@ -58,9 +80,9 @@ function readersOf(
   key: Key,
   cluster: AnyCluster | undefined,
   isUrgent: boolean,
+  awaitable: readonly Live<RaftSnapshot>[],
 ): readonly string[] {
-  const snapshots = views.snapshots
-    .byIndex('cluster', key)
+  const snapshots = awaitable
     .filter(({ spec }) => spec.copyOf === undefined)
     .filter((snapshot) => !isUrgent || !standsStill(snapshot, clock.now()));
   // Once a restore has compared its data, they may be compacted. It may even wait for that.

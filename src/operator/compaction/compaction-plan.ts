@@ -49,6 +49,8 @@ export interface CompactionObserved {
   readonly cluster?: Live<AnyCluster>;
   /** Snapshots and restores that run, by kind and name: the history that they read must stay. */
   readonly readers: readonly string[];
+  /** The RaftSnapshotPolicy that first saves the revisions that the run deletes. */
+  readonly awaitedPolicy?: string | undefined;
   /** The members as they answered a moment ago, or why they cannot be asked. Absent: they were not asked. */
   readonly live?: LiveView | Unable;
   readonly quotaBounds: Quota['bounds'];
@@ -86,6 +88,8 @@ const RECHECK_MS = 5_000;
 const RETRY_MS = 10_000;
 /** No watch reports that a restore has kept the history for long enough. */
 const READERS_RECHECK_MS = 60_000;
+/** Nor that the cluster is too full to wait any longer. */
+const CURE_RECHECK_MS = 2_000;
 
 export function hasEnded({ status }: RaftCompaction): boolean {
   return status?.completionTime !== undefined;
@@ -105,7 +109,7 @@ export function wantsMembers(observed: CompactionObserved): boolean {
 }
 
 /** Why the members need not even be asked yet, as far as the API server knows. */
-function obstacle({ compaction, cluster, readers }: CompactionObserved): RunExplanation | undefined {
+function obstacle({ compaction, cluster, readers, awaitedPolicy }: CompactionObserved): RunExplanation | undefined {
   const { clusterName } = compaction.spec;
   // This operator does not know all of spec. It does not guess, because history that is compacted is gone.
   if (compaction.metadata.unknownFields !== undefined)
@@ -123,7 +127,7 @@ function obstacle({ compaction, cluster, readers }: CompactionObserved): RunExpl
     return waiting('ClusterHibernated', `${name} is hibernated: it is compacted when it runs again`);
   const operation = lockedAgainst(cluster, compaction);
   // The cluster passes its own lock only to a run that waits for nothing else.
-  if (operation && (operation.holder !== undefined || readers.length === 0)) {
+  if (operation && (operation.holder !== undefined || (readers.length === 0 && !awaitedPolicy))) {
     const who = operation.holder ?? name;
     return waiting('WaitingForOperation', `${who} is in progress (${operation.type}): ${name} is compacted after that`);
   }
@@ -131,6 +135,11 @@ function obstacle({ compaction, cluster, readers }: CompactionObserved): RunExpl
     return waiting(
       'WaitingForSnapshot',
       `${readers.join(', ')} must end first, since it reads old revisions that would be removed`,
+    );
+  if (awaitedPolicy)
+    return waiting(
+      'WaitingForBackup',
+      `RaftSnapshotPolicy "${awaitedPolicy}" first saves the old revisions in a snapshot`,
     );
   return undefined;
 }
@@ -168,8 +177,9 @@ export function planCompaction(observed: CompactionObserved, now: Date): Compact
   }
   if (failure && isLast(failure)) return fail(observed, failure.message, now);
   const missing = obstacle(observed);
-  const readersMs = isCure(compaction, cluster) ? RECHECK_MS : READERS_RECHECK_MS;
-  if (missing) return wait(observed, missing, now, missing.reason === 'WaitingForSnapshot' ? readersMs : undefined);
+  const readersMs = isCure(compaction, cluster) ? CURE_RECHECK_MS : READERS_RECHECK_MS;
+  if (missing)
+    return wait(observed, missing, now, observed.readers[0] || observed.awaitedPolicy ? readersMs : undefined);
   // The lock is kept for a while: a member that was asked to defragment its data may still be busy with it.
   if (failure) {
     const why = waiting(failure.refusal ?? 'Retrying', `${failure.message}. The operator tries again`);

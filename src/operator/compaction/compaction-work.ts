@@ -11,7 +11,7 @@ import { timestamp } from '../../api/timestamp.ts';
 import { type Alarm, type Member, type MemberStatus, NEAR_ENTRIES, quorumOf } from '../../engines/engine.ts';
 import { chooseSuccessor } from '../resources/members/successor.ts';
 import { MORE_HEAP } from '../resources/pods/sizing.ts';
-import { DISARM_BELOW_PERCENT, describeFullVolumes, heapPercentOf, isHeapFull } from '../resources/space/space.ts';
+import { DISARM_BELOW_PERCENT, describeFullVolumes, isAlmostFull, isHeapFull } from '../resources/space/space.ts';
 import { counted, formatSize } from '../resources/words/units.ts';
 import { currentBefore, type Samples } from './revision-history.ts';
 
@@ -95,8 +95,6 @@ const WAIT_FOR_HISTORY_MS = 60_000;
 /** After this long, a gap in the archived changes is the lesser harm: the history would fill the cluster. */
 const WAIT_FOR_CHANGES_MS = 3_600_000;
 const LOOK_AGAIN_MS = 1_000;
-/** Up to this share of the quota, an urgent run keeps changes that are not archived. Soon after, writes would stop. */
-export const MAX_SPARING_PERCENT = 95;
 /** An urgent run waits no longer for a member, since the history cannot be compacted again until the run has ended. */
 const MAX_URGENT_WAIT_MS = 10_000;
 /** Begins the message of a member that an urgent run has skipped for that reason. */
@@ -198,7 +196,8 @@ function spareChanges(
   const { policy, archived } = slowest;
   const name = `RaftSnapshotPolicy "${policy}"`;
   const isFull = noSpaceAlarms(live).length > 0;
-  if (isUrgent(spec) ? !isFull && !isAlmostFull(live, quota) : archived >= (status.revision ?? work.revision))
+  const isPressed = live.present.some((member) => isAlmostFull(member.status, quota.bytes));
+  if (isUrgent(spec) ? !isPressed : archived >= (status.revision ?? work.revision))
     return {
       kind: 'compact',
       revision: archived || undefined,
@@ -227,14 +226,6 @@ export function findSlowest(archiving: readonly Archiving[], clusterId: string |
       archived: (source.clusterId === clusterId && source.archivedRevision) || 0,
     }))
     .sort((a, b) => a.archived - b.archived)[0];
-}
-
-function isAlmostFull({ present }: LiveView, { bytes }: Quota): boolean {
-  return present.some(({ status }) => {
-    const { sizeInUseBytes, quotaBytes = bytes } = status;
-    const ofQuota = quotaBytes > 0 ? (100 * sizeInUseBytes) / quotaBytes : 0;
-    return Math.max(ofQuota, heapPercentOf(status)) >= MAX_SPARING_PERCENT;
-  });
 }
 
 /** A member that was defragmented gets as long again to catch up. */

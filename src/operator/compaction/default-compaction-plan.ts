@@ -1,6 +1,6 @@
 /** Plans the compactions of a cluster that has no policy. Its own status records what was tried. */
 import type { RaftCluster, RaftClusterStatus } from '../../api/cluster.ts';
-import type { NearQuotaSpec, RaftCompaction, RaftCompactionSpec } from '../../api/compaction.ts';
+import type { RaftCompaction, RaftCompactionSpec } from '../../api/compaction.ts';
 import { type Explanation, findCondition, isTrue, upTo } from '../../api/conditions.ts';
 import { apiVersion } from '../../api/meta.ts';
 import type { EventInput } from '../../kube/contract.ts';
@@ -22,7 +22,7 @@ import {
 export interface DefaultObserved {
   readonly cluster: Live<RaftCluster>;
   /** Absent if the default does not apply to this cluster now. */
-  readonly guarded?: { readonly spec: NearQuotaSpec; readonly space: SpaceObserved } | undefined;
+  readonly space?: SpaceObserved | undefined;
   /** Why Kubernetes refused the last compaction. */
   readonly refused?: string | undefined;
 }
@@ -36,11 +36,10 @@ export type DefaultAction =
 /** As many as a policy keeps by default. */
 const KEPT_RUNS = 3;
 
-export function planDefaultCompaction({ cluster, guarded, refused }: DefaultObserved, now: Date): Plan<DefaultAction> {
-  if (!guarded) return { actions: record(cluster, {}) };
-  const { spec, space } = guarded;
+export function planDefaultCompaction({ cluster, space, refused }: DefaultObserved, now: Date): Plan<DefaultAction> {
+  if (!space) return { actions: record(cluster, {}) };
   const before = cluster.status?.nearQuota;
-  const { run, tried, trouble, looksAgain } = planNearQuota({ spec, ...before }, space, now);
+  const { run, tried, trouble, looksAgain } = planNearQuota(before ?? {}, space, now);
   const ended = listEnded(space.compactions);
   const expired = ended.slice(KEPT_RUNS).map((old) => ({ kind: 'delete', run: old }) as const);
   const requeueAfterMs = looksAgain ? LOOK_EVERY_MS : undefined;

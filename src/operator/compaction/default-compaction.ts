@@ -21,7 +21,7 @@ const CONFLICT_RETRY_MS = 50;
 
 export function defaultCompactionController(
   deps: Dependencies,
-  observe: (cluster: Live<RaftCluster>) => DefaultObserved['guarded'],
+  observe: (cluster: Live<RaftCluster>) => DefaultObserved['space'],
 ): ControllerDefinition<RaftCluster> {
   const { client, views } = deps;
   const { own } = selections(deps.namespace);
@@ -47,7 +47,7 @@ export function defaultCompactionController(
       refusals.forget(key);
       return {};
     }
-    const observed = { cluster, guarded: observe(cluster), ...refusals.of(key) };
+    const observed = { cluster, space: observe(cluster), ...refusals.of(key) };
     const { actions, requeueAfterMs } = planDefaultCompaction(observed, new Date(now));
     try {
       await carryOut(actions, (action) => act(cluster, action, signal));

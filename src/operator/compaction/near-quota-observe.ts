@@ -4,16 +4,12 @@ import type { RaftCompactionPolicy } from '../../api/compaction.ts';
 import { pause } from '../../base/clock.ts';
 import { type Key, keyBeside, keyOf, type Live } from '../../kube/objects.ts';
 import { allClusters, anyCluster, type Dependencies, type Views } from '../resources/dependencies.ts';
-import { findQuotaGuard, type QuotaGuard } from '../resources/space/quota-guard.ts';
+import { guardOf } from '../resources/space/quota-guard.ts';
 import { findFullest } from '../resources/space/space.ts';
 import { listArchiving } from './compaction-observe.ts';
-import type { DefaultObserved } from './default-compaction-plan.ts';
 import { describePressure, LOOK_EVERY_MS, type SpaceObserved } from './near-quota-plan.ts';
 import type { RevisionMemory } from './revision-history.ts';
 import { type SampleSource, secondsToSample } from './revision-sampler.ts';
-
-export const guardOf = (views: Pick<Views, 'compactionPolicies'>, cluster: AnyCluster): QuotaGuard | undefined =>
-  findQuotaGuard(cluster, views.compactionPolicies.cache.byIndex('cluster', keyOf(cluster)));
 
 /** A run that is created for any other cluster would only wait. */
 const isAtWork = (cluster: AnyCluster): boolean =>
@@ -48,29 +44,29 @@ export class SpaceObserver {
     const { metadata, spec } = policy;
     const cluster = anyCluster(this.#deps.views, keyBeside(policy, spec.clusterName));
     if (!cluster || spec.suspend || metadata.deletionTimestamp !== undefined) return undefined;
-    const space = this.#observe(cluster)?.space;
+    const space = this.#observe(cluster);
     return space?.actingPolicy === metadata.name || (spec.nearQuota && space?.actingPolicy) ? space : undefined;
   }
 
-  forDefault(cluster: Live<AnyCluster>): DefaultObserved['guarded'] {
-    const guarded = this.#observe(cluster);
-    return guarded?.space.actingPolicy === undefined ? guarded : undefined;
+  forDefault(cluster: Live<AnyCluster>): SpaceObserved | undefined {
+    const space = this.#observe(cluster);
+    return space?.actingPolicy === undefined ? space : undefined;
   }
 
-  #observe(cluster: Live<AnyCluster>): DefaultObserved['guarded'] {
+  #observe(cluster: Live<AnyCluster>): SpaceObserved | undefined {
     const { views } = this.#deps;
     const guarded = readGuarded(views, this.#source, cluster);
     if (!guarded) return undefined;
     const key = keyOf(cluster);
-    const space = {
+    return {
       cluster,
+      rule: guarded.rule,
       answers: guarded.answers,
       actingPolicy: guarded.policy?.metadata.name,
       compactions: views.compactions.byIndex('cluster', key),
       archiving: listArchiving(this.#deps, key),
       samples: this.#revisions.of(cluster),
     };
-    return { spec: guarded.spec, space };
   }
 }
 
@@ -78,9 +74,9 @@ export class SpaceObserver {
 function summarize(views: Views, source: SampleSource, cluster: AnyCluster): string {
   const guarded = readGuarded(views, source, cluster);
   if (!guarded) return '';
-  const { spec, policy, answers } = guarded;
+  const { rule, policy, answers } = guarded;
   const fullest = findFullest(cluster, answers);
-  return [policy?.metadata.name, answers.size, !fullest, !describePressure(spec, fullest, answers)].join();
+  return [policy?.metadata.name, answers.size, !fullest, !describePressure(rule, fullest, answers)].join();
 }
 
 /** Wakes a cluster and its policies when it passes the threshold. Its status would tell that up to a minute later. */

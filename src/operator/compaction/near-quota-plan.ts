@@ -1,9 +1,7 @@
 /** Decides whether a cluster near its quota is compacted now, and what is reported if that does not help. */
-import { type AnyCluster, engineTypeOf, productOf } from '../../api/cluster.ts';
+import { type AnyCluster, engineTypeOf, isExternal, productOf, quotaOf } from '../../api/cluster.ts';
 import {
   deletesHistory,
-  fillNearQuota,
-  type NearQuotaSpec,
   type RaftCompaction,
   type RaftCompactionPolicy,
   type RaftCompactionSpec,
@@ -17,11 +15,21 @@ import { profileOf } from '../../engines/register.ts';
 import type { Live } from '../../kube/objects.ts';
 import { identityOf } from '../resources/names.ts';
 import { MORE_HEAP } from '../resources/pods/sizing.ts';
-import { describeFullVolumes, findFullest, findQuota, type MemberSpace, percentOf } from '../resources/space/space.ts';
+import type { QuotaRule } from '../resources/space/quota-guard.ts';
+import {
+  describeFullVolumes,
+  findFullest,
+  findQuota,
+  isAlmostFull,
+  MAX_SPARING_PERCENT,
+  type MemberSpace,
+  percentOf,
+  reportsSpaceAlarm,
+} from '../resources/space/space.ts';
 import { formatSize } from '../resources/words/units.ts';
 import { hashOf } from '../runtime/manifests.ts';
 import { hasEnded, raiseOf } from './compaction-plan.ts';
-import { type Archiving, findSlowest, MAX_SPARING_PERCENT } from './compaction-work.ts';
+import { type Archiving, findSlowest } from './compaction-work.ts';
 import { currentBefore, type Samples } from './revision-history.ts';
 
 type Answers = ReadonlyMap<string, MemberStatus>;
@@ -30,7 +38,6 @@ type Answers = ReadonlyMap<string, MemberStatus>;
 interface Guard {
   /** Absent for the default. */
   readonly policyName?: string;
-  readonly spec: NearQuotaSpec;
   readonly tried?: TriedNearQuota | undefined;
   readonly trouble?: Explanation | undefined;
   readonly lastSuccessfulTime?: string | undefined;
@@ -42,6 +49,7 @@ export interface SpaceObserved {
   readonly answers: Answers;
   /** The name of the policy that acts near this cluster's quota. Absent: the default does. */
   readonly actingPolicy?: string | undefined;
+  readonly rule: QuotaRule;
   /** All of the cluster, also those of users and other policies. */
   readonly compactions: readonly Live<RaftCompaction>[];
   readonly archiving: readonly Archiving[];
@@ -66,11 +74,12 @@ const MAX_STALE_MS = 20_000;
 /** The pause doubles with each run that leaves the cluster near its quota. */
 const FIRST_PAUSE_MS = 10_000;
 const MAX_PAUSE_MS = 3_600_000;
-const MAX_PAUSE_WHEN_FULL_MS = 300_000;
+/** Or as long as the last run took, so that members serve reads for half of the time. */
+const MAX_PAUSE_WHEN_FULL_MS = 30_000;
 /** If the pressure returns sooner after a run, as the alarm of a full disk does, the pauses continue to grow. */
 const RELIEF_MS = 60_000;
-/** A run that waits for longer is reported. */
-const MAX_QUIET_WAIT_MS = 30_000;
+/** A run that waits for longer is reported. A snapshot may take minutes, and holds up no full cluster. */
+const QUIET_WAIT_MS = { usual: 30_000, snapshot: 300_000 };
 /** Less free space in a file is not worth the time for which its member stops. */
 const MIN_FREE_PERCENT = 5;
 /** A file that grows back further is too close to the alarm to be left alone. */
@@ -78,33 +87,36 @@ const MAX_STEADY_PERCENT = 90;
 /** Less growth than this share of the quota does not end a pause. */
 const MIN_GROWTH_SHARE = 0.02;
 
-const isFull = (answers: Answers): boolean =>
-  [...answers.values()].some(({ alarms }) => alarms.some(({ type }) => type === 'NoSpace'));
+const isFull = (answers: Answers): boolean => answers.values().some(reportsSpaceAlarm);
+
+/** Whether a compaction no longer waits for any backup. */
+export const isPressed = ({ cluster, answers }: Pick<SpaceObserved, 'cluster' | 'answers'>): boolean =>
+  answers.values().some((answer) => isAlmostFull(answer, quotaOf(cluster)));
 
 /** The clock may have been set back since. */
 const msSince = (time: string, now: Date): number => Math.abs(now.getTime() - Date.parse(time));
 
 /** Why the cluster needs a compaction. Undefined if it has room. */
 export function describePressure(
-  spec: NearQuotaSpec,
+  { percent }: QuotaRule,
   fullest: MemberSpace | undefined,
   answers: Answers,
 ): string | undefined {
   if (isFull(answers)) return 'the alarm NoSpace is active';
-  if (!fullest || percentOf(fullest) < fillNearQuota(spec).percent) return undefined;
+  if (!fullest || percentOf(fullest) < percent) return undefined;
   const limit = fullest.isOfHeap ? 'limit on versions' : `quota of ${formatSize(fullest.quotaBytes)}`;
   return `${fullest.name} uses ${Math.floor(percentOf(fullest))} % of its ${limit}`;
 }
 
 export function planNearQuota(guard: Guard, observed: SpaceObserved, now: Date): NearQuotaPlan {
-  const { cluster, answers, compactions } = observed;
+  const { cluster, answers, compactions, rule } = observed;
   const ignored = explainIgnored(guard, observed);
   if (ignored) return { trouble: { reason: 'NearQuotaIgnored', message: `spec.nearQuota has no effect: ${ignored}` } };
-  const { spec, tried } = guard;
+  const { tried } = guard;
   const unchanged = { tried, trouble: recallTrouble(guard) };
   if (answers.size === 0) return unchanged;
   const fullest = findFullest(cluster, answers);
-  const pressure = describePressure(spec, fullest, answers);
+  const pressure = describePressure(rule, fullest, answers);
   if (pressure === undefined) {
     const isRecent = tried !== undefined && msSince(tried.lastRunTime, now) < RELIEF_MS;
     return { ...(isRecent && { tried, looksAgain: true }), trouble: fullest ? undefined : quotaUnknown };
@@ -112,19 +124,19 @@ export function planNearQuota(guard: Guard, observed: SpaceObserved, now: Date):
   const waiting = { ...unchanged, looksAgain: true };
   // Other runs that wait do not count: they may wait for an hour, or until a member is back.
   const open = compactions.find((run) => !hasEnded(run) && run.spec.urgentBecause !== undefined);
-  if (open) return { ...waiting, trouble: findHoldUp(open, now) ?? waiting.trouble };
+  if (open) return { ...waiting, trouble: findHoldUp(open, answers, now) ?? waiting.trouble };
   const last = compactions
     .filter(hasEnded)
     .sort((a, b) => msSince(a.status!.completionTime!, now) - msSince(b.status!.completionTime!, now))[0];
   if ((last && isStale(last, answers, now)) || cluster.status?.operation?.type === 'Compaction') return waiting;
-  if (fullest && hasGrownBack(spec, observed, fullest)) return { ...waiting, trouble: growsBack(cluster) };
+  if (fullest && hasGrownBack(observed, fullest)) return { ...waiting, trouble: growsBack(cluster) };
   return { ...waiting, ...planNextRun(guard, observed, { fullest, pressure, last }, now) };
 }
 
 export function planPolicyNearQuota(policy: RaftCompactionPolicy, observed: SpaceObserved, now: Date): NearQuotaPlan {
   const { nearQuota: tried, conditions, lastSuccessfulTime } = policy.status ?? {};
   const recorded = { tried, trouble: findCondition(conditions, 'Degraded'), lastSuccessfulTime };
-  return planNearQuota({ policyName: policy.metadata.name, spec: policy.spec, ...recorded }, observed, now);
+  return planNearQuota({ policyName: policy.metadata.name, ...recorded }, observed, now);
 }
 
 interface Shortage {
@@ -136,19 +148,19 @@ interface Shortage {
 
 /** Starts a run, unless it could not help, or the pause after the last one has not ended. */
 function planNextRun(guard: Guard, observed: SpaceObserved, shortage: Shortage, now: Date): NearQuotaPlan {
-  const { spec, tried } = guard;
-  const { cluster, answers } = observed;
+  const { tried } = guard;
+  const { cluster, answers, rule } = observed;
   const { fullest, pressure, last } = shortage;
   // The size that would fill the heap changes with every write.
   const quotaBytes = fullest && findQuota(cluster, answers.get(fullest.name)!);
   // Only the first alarm is news: one that comes and goes must not end every pause.
   const hashSituation = (hadAlarm: boolean) =>
-    hashOf([spec, cluster.status?.clusterId, answers.size, quotaBytes, hadAlarm]);
+    hashOf([rule, cluster.status?.clusterId, answers.size, quotaBytes, hadAlarm]);
   const next: TriedNearQuota = {
     runs: (tried?.runs ?? 0) + 1,
     lastRunTime: timestamp(now),
     situation: hashSituation(isFull(answers) || tried?.situation === hashSituation(true)),
-    removable: hashRemovable(spec, observed, now),
+    removable: hashRemovable(observed, now),
   };
   // The policy's status may not tell of the last run yet.
   const successes = [
@@ -156,23 +168,30 @@ function planNextRun(guard: Guard, observed: SpaceObserved, shortage: Shortage, 
     isTrue(last?.status?.conditions, 'Complete') ? last?.status?.completionTime : undefined,
   ];
   const hasSucceeded = tried !== undefined && successes.some((time = '') => time >= tried.lastRunTime);
-  if (tried?.situation === next.situation && !(hasSucceeded && hasGrown(spec, cluster, fullest, last))) {
-    const pauseMs = backoffMs(FIRST_PAUSE_MS, isFull(answers) ? MAX_PAUSE_WHEN_FULL_MS : MAX_PAUSE_MS, tried.runs - 1);
+  if (tried?.situation === next.situation && !(hasSucceeded && hasGrown(observed, fullest, last))) {
     const isFutile = hasSucceeded && tried.removable === next.removable;
-    if (isFutile || msSince(tried.lastRunTime, now) < pauseMs)
+    if (isFutile || isPaused(tried, last, answers, now))
       return { trouble: hasSucceeded ? explainPressure(guard, observed, fullest, now) : undefined };
   }
   // The last run may have been deleted at once, so that only the status tells of it.
   if (tried && msSince(tried.lastRunTime, now) < STALE_MS) return {};
-  return { tried: next, run: specifyRun(spec, cluster, pressure) };
+  return { tried: next, run: specifyRun(observed, pressure) };
 }
 
-function specifyRun(spec: NearQuotaSpec, cluster: AnyCluster, urgentBecause: string): RaftCompactionSpec {
-  const { keepRevisions, keepSeconds } = fillNearQuota(spec);
+function isPaused(tried: TriedNearQuota, last: RaftCompaction | undefined, answers: Answers, now: Date): boolean {
+  const pauseMs = backoffMs(FIRST_PAUSE_MS, isFull(answers) ? MAX_PAUSE_WHEN_FULL_MS : MAX_PAUSE_MS, tried.runs - 1);
+  const { startTime = '', completionTime = '' } = (isFull(answers) && last?.status) || {};
+  const tookMs = Date.parse(completionTime) - Date.parse(startTime);
+  return msSince(tried.lastRunTime, now) < pauseMs || msSince(completionTime, now) < tookMs;
+}
+
+function specifyRun(
+  { cluster, rule: { percent: _, ...work } }: SpaceObserved,
+  urgentBecause: string,
+): RaftCompactionSpec {
   // The policy's own thresholds could skip a member whose file is about to reach the quota.
-  const defragment = countsFile(cluster) ? { freeRatioPercent: MIN_FREE_PERCENT, minReclaimBytes: 0 } : spec.defragment;
-  const clusterName = cluster.metadata.name;
-  return { clusterName, disarm: spec.disarm, keepRevisions, keepSeconds, defragment, urgentBecause };
+  const defragment = countsFile(cluster) ? { freeRatioPercent: MIN_FREE_PERCENT, minReclaimBytes: 0 } : work.defragment;
+  return { clusterName: cluster.metadata.name, ...work, defragment, urgentBecause };
 }
 
 /** In base 36, the seconds fit after the longest name of a policy or a cluster. */
@@ -189,12 +208,12 @@ const countsFile = (cluster: AnyCluster): boolean => profileOf(engineTypeOf(clus
  * Whether clients have passed the threshold again, or used half of the room that the last run left. Then a pause could
  * end in an outage.
  */
-function hasGrown(spec: NearQuotaSpec, cluster: AnyCluster, fullest?: MemberSpace, last?: RaftCompaction): boolean {
+function hasGrown({ cluster, rule }: SpaceObserved, fullest?: MemberSpace, last?: RaftCompaction): boolean {
   const { inUseBytesAfter: after, sizeBytesAfter = 0 } =
     last?.status?.members?.find(({ name }) => name === fullest?.name) ?? {};
   if (!fullest || after === undefined) return false;
   const { inUseBytes, quotaBytes } = fullest;
-  const threshold = (quotaBytes / 100) * fillNearQuota(spec).percent;
+  const threshold = (quotaBytes / 100) * rule.percent;
   const hasPassed = (countsFile(cluster) ? sizeBytesAfter : after) < threshold && fullest.countedBytes >= threshold;
   return inUseBytes - after >= Math.max(hasPassed ? 0 : (quotaBytes - after) / 2, quotaBytes * MIN_GROWTH_SHARE);
 }
@@ -204,9 +223,10 @@ function hasGrown(spec: NearQuotaSpec, cluster: AnyCluster, fullest?: MemberSpac
  * the same pages in turn, so another defragmentation would only stop the members again. It does help once the file
  * holds clearly less data than that run left.
  */
-function hasGrownBack(spec: NearQuotaSpec, observed: SpaceObserved, fullest: MemberSpace): boolean {
-  const { cluster, answers, compactions } = observed;
-  if (deletesHistory(spec) || !countsFile(cluster) || isFull(answers)) return false;
+function hasGrownBack({ cluster, answers, compactions, rule }: SpaceObserved, fullest: MemberSpace): boolean {
+  const ownRevision = Math.max(0, ...compactions.map(({ status }) => status?.compactedRevision ?? 0));
+  const othersCompact = !deletesHistory(rule) || findCompacted(answers) > ownRevision;
+  if (!othersCompact || !countsFile(cluster) || isFull(answers)) return false;
   const { countedBytes, inUseBytes, quotaBytes } = fullest;
   const minGrowth = quotaBytes * MIN_GROWTH_SHARE;
   return compactions
@@ -243,28 +263,39 @@ function isStale({ status }: RaftCompaction, answers: Answers, now: Date): boole
 
 const newestRevision = (answers: Answers): number => Math.max(...[...answers.values()].map(({ revision }) => revision));
 
+const findCompacted = (answers: Answers): number =>
+  Math.max(...answers.values().map(({ compactRevision = 0 }) => compactRevision));
+
 /** The revision up to which a compaction is allowed now. 0: none. */
-function findTarget(spec: NearQuotaSpec, { answers, samples }: SpaceObserved, now: Date): number {
-  const { keepRevisions, keepSeconds } = fillNearQuota(spec);
+export function findTarget(
+  { keepRevisions, keepSeconds }: Pick<QuotaRule, 'keepRevisions' | 'keepSeconds'>,
+  { answers, samples }: Pick<SpaceObserved, 'answers' | 'samples'>,
+  now: Date,
+): number {
   if (keepRevisions !== undefined) return Math.max(0, newestRevision(answers) - keepRevisions);
   const known = keepSeconds === undefined ? undefined : currentBefore(samples, keepSeconds, now);
   return known?.kind === 'known' ? known.sample.revision : 0;
 }
 
 /** While this stays the same, another run would free nothing. */
-function hashRemovable(spec: NearQuotaSpec, observed: SpaceObserved, now: Date): string {
-  const { cluster, answers, archiving } = observed;
-  const target = findTarget(spec, observed, now);
-  const archived = findSlowest(archiving, cluster.status?.clusterId)?.archived ?? target;
+function hashRemovable(observed: SpaceObserved, now: Date): string {
+  const { cluster, answers, archiving, rule } = observed;
+  const target = findTarget(rule, observed, now);
+  const archived = findSlowest(isPressed(observed) ? [] : archiving, cluster.status?.clusterId)?.archived ?? target;
   const free = Math.max(
     ...[...answers.values()].map(({ sizeBytes, sizeInUseBytes }) => 100 - (100 * sizeInUseBytes) / sizeBytes),
   );
-  // Clients may compact by themselves. A full etcd does not count what they free, so each deletion may have helped.
+  // Clients or members may compact by themselves. A full etcd does not count what they free, so each deletion may have
+  // helped.
   const mayHaveFreed = isFull(answers) || (countsFile(cluster) && free >= MIN_FREE_PERCENT);
   return hashOf([
     target,
     Math.min(target, archived),
-    mayHaveFreed && [newestRevision(answers), Math.floor(free / MIN_FREE_PERCENT)],
+    mayHaveFreed && [
+      newestRevision(answers),
+      Math.floor(free / MIN_FREE_PERCENT),
+      Math.max(target, findCompacted(answers)),
+    ],
   ]);
 }
 
@@ -294,26 +325,26 @@ export const describeBlocked = (why: string) => ({
   message: `the cluster is short of space, but ${why}`,
 });
 
-function findHoldUp({ metadata, status }: Live<RaftCompaction>, now: Date): NearQuotaPlan['trouble'] {
+function findHoldUp({ metadata, status }: Live<RaftCompaction>, answers: Answers, now: Date): NearQuotaPlan['trouble'] {
   const complete = findCondition(status?.conditions, 'Complete');
   if (!complete || ['Running', 'Settling'].includes(complete.reason)) return undefined;
-  if (msSince(metadata.creationTimestamp, now) < MAX_QUIET_WAIT_MS) return undefined;
+  const isOfSnapshot = ['WaitingForSnapshot', 'WaitingForBackup'].includes(complete.reason) && !isFull(answers);
+  if (msSince(metadata.creationTimestamp, now) < QUIET_WAIT_MS[isOfSnapshot ? 'snapshot' : 'usual']) return undefined;
   return describeBlocked(`RaftCompaction "${metadata.name}" waits: ${complete.message}`);
 }
 
 /** Why the last run has not helped. The message has no sizes, since each change of it costs a write. */
 function explainPressure(
-  { spec, policyName }: Guard,
+  { policyName }: Guard,
   observed: SpaceObserved,
   fullest: MemberSpace | undefined,
   now: Date,
 ): NearQuotaPlan['trouble'] {
-  const { cluster, answers, archiving } = observed;
+  const { cluster, answers, archiving, rule } = observed;
   const shortOfSpace = [...answers].flatMap(([name, { room }]) => (room?.isDiskFull ? name : []));
   if (shortOfSpace.length > 0) return describeBlocked(describeFullVolumes(shortOfSpace));
-  const keep = fillNearQuota(spec);
   const slowest = findSlowest(archiving, cluster.status?.clusterId);
-  if (!isFull(answers) && slowest && slowest.archived < findTarget(spec, observed, now))
+  if (!isPressed(observed) && slowest && slowest.archived < findTarget(rule, observed, now))
     return describeBlocked(
       `RaftSnapshotPolicy "${slowest.policy}" has not archived all old changes: read its condition ChangesArchived. At ${MAX_SPARING_PERCENT} % of the quota they are compacted anyway`,
     );
@@ -326,14 +357,15 @@ function explainPressure(
   const absent = cluster.status?.members?.find(({ name }) => !answers.has(name) && !learners.includes(name));
   if (absent && countsFile(cluster))
     return describeBlocked(`members are not defragmented while ${absent.name} does not answer. Bring that member back`);
-  if (fullest && percentOf(fullest) < keep.percent)
+  if (fullest && percentOf(fullest) < rule.percent)
     return describeBlocked(
-      spec.disarm
+      rule.disarm
         ? 'no member is near its quota. Check whether a volume is full, or a client sends a write that does not fit'
         : 'spec.disarm is false, so the alarm NoSpace stays. Run: etcdctl alarm disarm',
     );
   const where = policyName === undefined ? 'with a RaftCompactionPolicy' : '(spec.nearQuota of the policy)';
-  const cure = deletesHistory(keep) ? `keep fewer old revisions ${where}` : 'let clients compact sooner';
+  const cure =
+    deletesHistory(rule) || !isExternal(cluster) ? `keep fewer old revisions ${where}` : 'let clients compact sooner';
   const [limit, raise] = fullest?.isOfHeap ? ['the heap', `raise ${MORE_HEAP}`] : ['the quota', raiseOf(cluster)];
   return {
     reason: 'DataFillQuota',

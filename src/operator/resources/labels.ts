@@ -57,6 +57,8 @@ export const listFollowed = (labels: Labels = {}): string[] =>
 export const BASE = 'raftsman.dev/base';
 /** On snapshots and their copies: it was taken only to make restores shorter, so retention counts it apart. */
 export const INTERIM = 'raftsman.dev/interim';
+/** Its value if the snapshot has saved revisions that a compaction near the quota then deleted. */
+export const BEFORE_COMPACTION = 'before-compaction';
 /**
  * On a snapshot that was taken because the newest archive no longer restored: how many were taken for that reason in a
  * row.

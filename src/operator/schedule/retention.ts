@@ -43,6 +43,8 @@ export interface Kept {
    * as if it did not exist.
    */
   readonly isInterim?: boolean | undefined;
+  /** Whether this interim one may be all that has the revisions since the one before it. */
+  readonly isBeforeCompaction?: boolean | undefined;
   /** Whether most keys were gone in the next snapshot. Only the limits delete it. */
   readonly isHeld?: boolean | undefined;
   /** Whether it is from just after a drop. Its old revisions may be all that has the last values of the lost keys. */
@@ -89,7 +91,7 @@ export function ageless(retention: Retention): Retention {
 /**
  * Why a snapshot stays. `last`, `hourly` to `yearly`, and `maxAgeDays`: this field keeps it. `moments`: archived
  * changes build on it.
- * `interim`: it is one of the newest interim snapshots. `held`: see `isHeld`. `proven`: it is the last proven one.
+ * `interim`: it is one of the newest, or see `findSaver`. `held`: see `isHeld`. `proven`: it is the last proven one.
  * `earlier`: it is the last good one of an earlier cluster of that name. `in-use`, `locked`: it cannot be deleted.
  * `undated`: a clock that was ahead has dated it, so its place in the order is unknown. `failed`: for people to look
  * at. `running`: it has not ended. `missing`: it shows a loss. `cold`: the rules would keep it if it could be read.
@@ -266,7 +268,15 @@ function reasonsOf(
     reasons.delete(snapshot);
     total -= snapshot.sizeBytes ?? 0;
   }
-  return new Map([...reasons, ...keepInterim(all, maxTotalBytes - total, retention, now)]);
+  const savers = kept.flatMap((one) => (reasons.has(one) && findSaver(all, one)) || []);
+  return new Map([...reasons, ...keepInterim(all, savers, maxTotalBytes - total, retention, now)]);
+}
+
+/** The first snapshot before a compaction that follows this one. Later ones have only what a runaway writer left. */
+function findSaver(all: readonly Kept[], regular: Kept): Kept | undefined {
+  const later = all.slice(0, all.indexOf(regular));
+  const next = later.findLast(({ isInterim, isBeforeCompaction }) => !isInterim || isBeforeCompaction);
+  return next?.isBeforeCompaction ? next : undefined;
 }
 
 function applyRules(good: readonly Kept[], retention: Retention, now: Date): Map<Kept, Reason[]> {
@@ -283,7 +293,13 @@ function applyRules(good: readonly Kept[], retention: Retention, now: Date): Map
 }
 
 /** Interim snapshots get the room that is left. Without the newest of all, the policy would take the next at once. */
-function keepInterim(all: readonly Kept[], spaceBytes: number, retention: Retention, now: Date): Map<Kept, Reason[]> {
+function keepInterim(
+  all: readonly Kept[],
+  savers: readonly Kept[],
+  spaceBytes: number,
+  retention: Retention,
+  now: Date,
+): Map<Kept, Reason[]> {
   const { maxAgeDays = Number.POSITIVE_INFINITY, momentDays } = retention;
   const start = now.getTime() - (momentDays ?? 0) * DAY_MS;
   const present = all.filter(isPresent);
@@ -297,7 +313,11 @@ function keepInterim(all: readonly Kept[], spaceBytes: number, retention: Retent
   for (const [place, snapshot] of all.filter(({ isInterim }) => isInterim).entries()) {
     const { at, sizeBytes = 0 } = snapshot;
     const isWanted =
-      isBase(snapshot) || snapshot.isHeld || snapshot.showsDrop || (place < MAX_INTERIM && at.getTime() > start);
+      isBase(snapshot) ||
+      snapshot.isHeld ||
+      snapshot.showsDrop ||
+      savers.includes(snapshot) ||
+      (place < MAX_INTERIM && at.getTime() > start);
     if (snapshot !== all[0] && (!isWanted || isOlder(snapshot, maxAgeDays, now) || sizeBytes > leftBytes)) continue;
     reasons.set(snapshot, [
       snapshot.isHeld ? 'held' : isBase(snapshot) && momentDays !== undefined ? 'moments' : 'interim',

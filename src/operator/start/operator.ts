@@ -277,7 +277,6 @@ export async function createOperator(options: OperatorOptions): Promise<Operator
   add(leftoversController(deps));
   add(inheritanceController(deps));
   add(comparisons.definition);
-  add(compactionController(deps, revisions));
   const known: MetricsSource = {
     views,
     acts: (where) => manager.leading && acts(where),
@@ -285,6 +284,7 @@ export async function createOperator(options: OperatorOptions): Promise<Operator
     archived: (key) => deps.changes.inStores(key),
     clock,
   };
+  add(compactionController(deps, revisions, known.members));
   const space = new SpaceObserver(deps, known, revisions);
   add(compactionPolicyController(deps, (policy) => space.forPolicy(policy)));
   add(defaultCompactionController(deps, (cluster) => space.forDefault(cluster)));

@@ -2,16 +2,36 @@
 import { expect, test } from '@jest/globals';
 import { raftCompaction, withDefaults } from '../../../src/api/kinds.ts';
 import { apiVersion } from '../../../src/api/meta.ts';
+import { timestamp } from '../../../src/api/timestamp.ts';
 import { EngineError } from '../../../src/base/engine-error.ts';
 import type { Engine } from '../../../src/engines/engine.ts';
+import type { Live } from '../../../src/kube/objects.ts';
 import { RunMemory } from '../../../src/operator/compaction/compaction-memory.ts';
 import { observeCompaction } from '../../../src/operator/compaction/compaction-observe.ts';
 import { RevisionMemory } from '../../../src/operator/compaction/revision-history.ts';
 import { fakeDependencies } from '../resources/fake-dependencies.ts';
-import { clusterOf, formedStatus, listOf, memberPod, meta, snapshotOf, view, viewsOf } from '../resources/objects.ts';
+import {
+  clusterOf,
+  condition,
+  formedStatus,
+  listOf,
+  memberPod,
+  meta,
+  now,
+  policyOf,
+  snapshotOf,
+  view,
+  viewsOf,
+} from '../resources/objects.ts';
 
 /** Reconciles a cluster of three members once. */
-async function look(views: object = {}, engine: Partial<Engine> = {}, work: object = { keepRevisions: 1 }) {
+async function look(
+  views: object = {},
+  engine: Partial<Engine> = {},
+  work: object = { keepRevisions: 1 },
+  polled: object = {},
+) {
+  const answers = new Map([...viewsOf('c')].map(([name, { status }]) => [name, { ...status!, ...polled }]));
   const statuses = [...viewsOf('c').values()].map(({ status }) => status!);
   let asked = 0;
   const deps = fakeDependencies({
@@ -34,10 +54,10 @@ async function look(views: object = {}, engine: Partial<Engine> = {}, work: obje
     kind: raftCompaction.kind,
     metadata: meta('x'),
     spec: { clusterName: 'c', ...work },
-  }) as Parameters<typeof observeCompaction>[3];
+  }) as Parameters<typeof observeCompaction>[4];
   const { signal } = new AbortController();
   return {
-    seen: await observeCompaction(deps, new RunMemory(), new RevisionMemory(), compaction, signal),
+    seen: await observeCompaction(deps, new RunMemory(), new RevisionMemory(), () => answers, compaction, signal),
     asked: () => asked,
   };
 }
@@ -59,6 +79,56 @@ test.each([
   const { seen, asked } = await look(views);
   expect(seen).toMatchObject({ readers });
   expect([seen.live, asked()]).toEqual([undefined, 0]);
+});
+
+const urgent = { keepRevisions: 10, urgentBecause: 'it is near its quota' };
+const using = (percent: number) => ({ revision: 100, sizeInUseBytes: percent, quotaBytes: 100 });
+const alarmed = { ...using(50), alarms: [{ type: 'NoSpace', memberId: '0a' }] };
+const ago = (seconds: number) => timestamp(new Date(now.getTime() - seconds * 1000));
+const saver = (spec = {}, status = {}) =>
+  policyOf(spec, { conditions: [condition('Ready', 'True', 'Scheduled')], ...status });
+const taken = (revision: number, clusterId = formedStatus.clusterId) => {
+  const conditions = [condition('Complete', 'True', 'Succeeded')];
+  const status = { conditions, completionTime: ago(9e5), key: 'a.snap', revision, clusterId };
+  return snapshotOf('n', {}, status, { creationTimestamp: ago(9e5) });
+};
+const series = (first: number, last: number) => ({
+  snapshotsNearQuota: { firstTime: ago(first), lastTime: ago(last) },
+});
+
+test.each<[string, { policy?: Live; snapshot?: Live; polled?: object; work?: object }, string | undefined]>([
+  ['no snapshot has the old revisions', { snapshot: taken(89) }, 'p'],
+  ['only one of other data has them', { snapshot: taken(500, 'other') }, 'p'],
+  ['a snapshot has them', { snapshot: taken(90) }, undefined],
+  ['one was tried for this run', { snapshot: snapshotOf('n', {}, { completionTime: ago(0) }) }, undefined],
+  ['changes are archived', { policy: saver({ changes: {} }) }, undefined],
+  ['the store is not ready', { policy: policyOf() }, undefined],
+  ['the policy is suspended', { policy: saver({ suspend: true }) }, undefined],
+  ['such snapshots pause', { policy: saver({}, series(900, 400)) }, undefined],
+  ['their pause has ended', { policy: saver({}, series(900, 500)) }, 'p'],
+  ['94 % are in use', { polled: using(94) }, 'p'],
+  ['95 % are in use', { polled: using(95) }, undefined],
+  ['the alarm is active', { polled: alarmed }, undefined],
+  ['it deletes no revision', { work: { defragment: {}, urgentBecause: 'it is near its quota' } }, undefined],
+  ['a user has ordered it', { work: { keepRevisions: 10 } }, undefined],
+])('the snapshot that a compaction waits for, if %s', async (_, given, expected) => {
+  const { policy = saver(), snapshot, polled = using(85), work = urgent } = given;
+  const { seen } = await look(
+    { policies: view(policy), snapshots: view(...(snapshot ? [snapshot] : [])) },
+    {},
+    work,
+    polled,
+  );
+  expect([seen.awaitedPolicy, seen.live === undefined]).toEqual([expected, expected !== undefined]);
+});
+
+test.each([
+  [using(94), ['RaftSnapshot "n"']],
+  [using(95), []],
+  [alarmed, []],
+])('an urgent compaction waits for a running snapshot only while there is room: %j', async (polled, readers) => {
+  const running = snapshotOf('n', {}, { startTime: ago(5), conditions: [condition('Complete', 'False', 'Running')] });
+  expect((await look({ snapshots: view(running) }, {}, urgent, polled)).seen.readers).toEqual(readers);
 });
 
 test('members measure their unused space when it decides the next step', async () => {

@@ -26,9 +26,15 @@ class Story {
     const answers = new Map([...viewsOf('c')].map(([name, { status }]) => [name, { ...status!, ...sizes }]));
     for (const end = this.#ms + seconds * 1000; this.#ms < end; this.#ms += 10_000) {
       const { cluster, refused } = this;
-      const space = { cluster, answers, compactions: this.runs, archiving: [], samples: [] };
-      const guarded = { spec: findQuotaGuard(cluster, [])!.spec, space };
-      for (const action of planDefaultCompaction({ cluster, guarded, refused }, new Date(this.#ms)).actions) {
+      const space = {
+        cluster,
+        answers,
+        compactions: this.runs,
+        archiving: [],
+        samples: [],
+        ...findQuotaGuard(cluster, [])!,
+      };
+      for (const action of planDefaultCompaction({ cluster, space, refused }, new Date(this.#ms)).actions) {
         if (action.kind === 'create' && refused) break;
         this.writes++;
         this.kinds.push(action.kind);

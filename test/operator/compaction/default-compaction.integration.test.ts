@@ -1,5 +1,5 @@
 /**
- * A cluster without any policy is compacted near its quota, with a real API server and real members.
+ * A cluster without a RaftCompactionPolicy is compacted near its quota, with a real API server and real members.
  * @needs root conda go
  */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
@@ -7,7 +7,8 @@ import { configMaps } from '../../../src/kube/kinds.ts';
 import { decodeRecord, recordRefOf } from '../../../src/operator/resources/space/revision-record.ts';
 import { patientClient } from '../../etcd/client.ts';
 import { until } from '../../setup/until.ts';
-import { type Ground, kinds, type Plane, plane, small } from '../resources/plane.ts';
+import { createSettledPolicy, type Ground, kinds, type Plane, plane, small, volumeStore } from '../resources/plane.ts';
+import { restore } from '../restores/changes/archiving.ts';
 
 const QUOTA_BYTES = 20 << 20;
 const VALUE_BYTES = 64 << 10;
@@ -35,42 +36,78 @@ async function untilSeen(ground: Ground, revision: number): Promise<void> {
   await until('the operator to see the revision', hasSeen, { everyMs: 5_000 });
 }
 
-test.concurrent.each(['Embedded', 'Etcd'])('%s takes more than its quota, and keeps the last five minutes', (type) =>
-  server.on(type.toLowerCase(), async (ground) => {
-    const engine = { type, quotaBytes: QUOTA_BYTES };
+test.concurrent.each(['Embedded', 'Etcd'])(
+  '%s takes more than its quota, keeps the last five minutes, and saves the rest',
+  (type) =>
+    server.on(type.toLowerCase(), async (ground) => {
+      const engine = { type, quotaBytes: QUOTA_BYTES };
+      await ground.create(kinds.cluster, 'c', { ...small, storage: { size: '1Gi' }, replicas: 1, engine });
+      await ground.condition(kinds.cluster, 'c', 'Ready', { status: 'True' });
+      await volumeStore(ground, 's');
+      await createSettledPolicy(ground, 'p', { clusterName: 'c', storeName: 's', schedule: '0 0 29 2 *' });
+      await ground.condition(kinds.policy, 'p', 'Ready', { status: 'True' });
+      const client = patientClient({ endpoints: [ground.node.endpoint('c-0')] });
+      const valueAt = (revision: number) => Buffer.alloc(VALUE_BYTES, `${revision} `);
+      let revision = 1;
+      const write = () => client.put({ key, value: valueAt(++revision) });
+      const fillTo = async (percent: number) => {
+        for (let size = 0, before = 0; size >= before && size < (QUOTA_BYTES / 100) * percent;) {
+          await write();
+          // etcd counts a write only once it has committed it to its file, which a hash makes it do.
+          if (type === 'Etcd') await client.hashKv();
+          [before, size] = [size, (await client.status()).dbSize];
+        }
+      };
+      try {
+        await fillTo(60);
+        const old = revision;
+        await untilSeen(ground, old);
+        expect(await listRuns(ground)).toEqual([]);
+        ground.clock.aheadMs += 302_000;
+        await fillTo(80);
+        const run = await until(async () => (await listRuns(ground)).find(({ status }) => status?.completionTime));
+        expect(run).toMatchObject({
+          spec: { keepSeconds: 300, urgentBecause: expect.stringMatching(/^c-0 uses 8\d % of its quota/) },
+          status: { compactedRevision: old },
+        });
+        while (revision * VALUE_BYTES < 1.05 * QUOTA_BYTES) await write();
+        for (const at of [old, revision])
+          expect(valueAt(at).equals((await client.range({ key, revision: at })).kvs[0]!.value)).toBe(true);
+        await expect(client.range({ key, revision: old - 1 })).rejects.toMatchObject({ code: 'ETCD_COMPACTED' });
+        await until(async () => (await ground.events('c')).includes('CompactionScheduled'));
+
+        const source = { moment: { clusterName: 'c', storeName: 's', revision: old - 1 } };
+        const spec = { ...small, storage: { size: '1Gi' }, replicas: 1, engine: { type } };
+        expect(await restore(ground, 'r', source, { newCluster: { name: 'd', spec } })).toMatchObject({
+          reason: 'Succeeded',
+        });
+        const clone = patientClient({ endpoints: [ground.node.endpoint('d-0')] });
+        const { kvs } = await clone.range({ key }).finally(() => clone.close());
+        expect(valueAt(old - 1).equals(kvs[0]!.value)).toBe(true);
+      } finally {
+        client.close();
+      }
+    }),
+);
+
+test.concurrent('a full etcd whose members compact takes writes again', () =>
+  server.on('flag', async (ground) => {
+    const engine = { type: 'Etcd', quotaBytes: QUOTA_BYTES, flags: { 'auto-compaction-retention': '15s' } };
     await ground.create(kinds.cluster, 'c', { ...small, storage: { size: '1Gi' }, replicas: 1, engine });
     await ground.condition(kinds.cluster, 'c', 'Ready', { status: 'True' });
     const client = patientClient({ endpoints: [ground.node.endpoint('c-0')] });
-    const valueAt = (revision: number) => Buffer.alloc(VALUE_BYTES, `${revision} `);
-    let revision = 1;
-    const write = () => client.put({ key, value: valueAt(++revision) });
-    const fillTo = async (percent: number) => {
-      for (let size = 0, before = 0; size >= before && size < (QUOTA_BYTES / 100) * percent;) {
-        await write();
-        // etcd counts a write only once it has committed it to its file, which a hash makes it do.
-        if (type === 'Etcd') await client.hashKv();
-        [before, size] = [size, (await client.status()).dbSize];
-      }
-    };
+    const isRefused = () =>
+      client.put({ key, value: Buffer.alloc(1 << 20) }).then(
+        () => false,
+        (error) => error.code === 'ETCD_NO_SPACE' || Promise.reject(error),
+      );
     try {
-      await fillTo(60);
-      const old = revision;
-      await untilSeen(ground, old);
-      expect(await listRuns(ground)).toEqual([]);
-      ground.clock.aheadMs += 302_000;
-      await fillTo(80);
-      const run = await until(async () => (await listRuns(ground)).find(({ status }) => status?.completionTime));
-      expect(run).toMatchObject({
-        spec: { keepSeconds: 300, urgentBecause: expect.stringMatching(/^c-0 uses 8\d % of its quota/) },
-        status: { compactedRevision: old },
-      });
-      while (revision * VALUE_BYTES < 1.05 * QUOTA_BYTES) await write();
-      for (const at of [old, revision])
-        expect(valueAt(at).equals((await client.range({ key, revision: at })).kvs[0]!.value)).toBe(true);
-      await expect(client.range({ key, revision: old - 1 })).rejects.toMatchObject({ code: 'ETCD_COMPACTED' });
-      await until(async () => (await ground.events('c')).includes('CompactionScheduled'));
+      while (!(await isRefused()));
+      await until('a write', async () => !(await isRefused()), { everyMs: 1_000 });
+      const runs = await listRuns(ground);
+      expect(runs.map(({ spec }) => spec.keepSeconds ?? spec.keepRevisions).filter(Boolean)).toEqual([]);
+      expect(runs.length).toBeGreaterThan(0);
     } finally {
       client.close();
     }
-  }),
-);
+  }));

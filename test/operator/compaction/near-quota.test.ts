@@ -14,6 +14,7 @@ import { planPolicy } from '../../../src/operator/backups/policy/policy-plan.ts'
 import { watchQuotas } from '../../../src/operator/compaction/near-quota-observe.ts';
 import type { SpaceObserved } from '../../../src/operator/compaction/near-quota-plan.ts';
 import { judgeCluster, recordHealth } from '../../../src/operator/health/health.ts';
+import { findQuotaGuard } from '../../../src/operator/resources/space/quota-guard.ts';
 import { manualClock } from '../../base/manual-clock.ts';
 import { fakeDependencies } from '../resources/fake-dependencies.ts';
 import { clusterOf, condition, formedStatus, meta, now, view, viewsOf } from '../resources/objects.ts';
@@ -57,6 +58,7 @@ class Story {
         cluster,
         answers,
         actingPolicy: 'p',
+        rule: findQuotaGuard(cluster, [policy])!.rule,
         compactions: runs,
         archiving: [],
         samples: [],
@@ -111,10 +113,11 @@ test('a run is created at the threshold and not before, records why, and leaves 
 test.each([
   ['what the policy keeps', {}, [10, undefined]],
   ['what nearQuota keeps', { nearQuota: { keepSeconds: 60 } }, [undefined, 60]],
+  ['five minutes, if the policy only defragments', { keepRevisions: undefined }, [undefined, 300]],
   [
-    'all, if the policy only defragments',
+    'what nearQuota of such a policy keeps',
     { keepRevisions: undefined, nearQuota: { keepSeconds: 1 } },
-    [undefined, undefined],
+    [undefined, 1],
   ],
 ])('it keeps %s', (_, given, kept) => {
   const { spec } = new Story(given).pass(10, using(99, full)).runs[0]!;
@@ -251,8 +254,50 @@ test.each([
   await watching;
 });
 
-/** A policy that only defragments has shrunk the files from 88 % of the quota to `percent`. */
-function defragmentTo(percent: number, story = new Story({ keepRevisions: undefined })): Story {
+/** Its members compact by themselves, and its policy only defragments. */
+function besideFlag(): Story {
+  const engine = { type: 'Etcd', flags: { 'auto-compaction-retention': '1m' } };
+  return Object.assign(new Story({ keepRevisions: undefined }), { cluster: clusterOf('c', { engine }, formedStatus) });
+}
+
+test('a full etcd with the flag loses no revision, and gets another run once its members have compacted', () => {
+  const story = besideFlag().pass(600, using(99, full));
+  expect(story.runs).toMatchObject([{ spec: { keepSeconds: undefined, defragment: {}, disarm: true } }]);
+  expect(story.pass(10, using(99, { ...full, compactRevision: 90 })).runs).toHaveLength(2);
+});
+
+test('under the alarm, new history waits for 30 seconds, or as long as the last run took', () => {
+  const story = new Story();
+  let revision = 100;
+  const countRuns = (seconds: number) => {
+    const before = story.runs.length;
+    for (let n = 0; n < seconds; n += 10) story.pass(10, using(99, { ...full, revision: revision++ }));
+    return story.runs.length - before;
+  };
+  countRuns(600);
+  expect(countRuns(300)).toBe(10);
+  const { status } = story.runs.at(-1)!;
+  Object.assign(status!, { startTime: timestamp(new Date(Date.parse(status!.completionTime!) - 200_000)) });
+  expect([countRuns(170), countRuns(30)]).toEqual([0, 1]);
+});
+
+test('changes that are not archived hold up no run from 95 % on', () => {
+  const story = Object.assign(new Story(), { more: { archiving: [{ policy: 's' }] } }).pass(600, using(94));
+  expect([story.runs.length, story.pass(10, using(95)).runs.length]).toEqual([1, 2]);
+});
+
+test.each([
+  ['a client has compacted since', 150, 1],
+  ['only the operator compacts', 90, 2],
+])('a file grows back beside a rule that deletes revisions, and %s', (_, compactRevision, runs) => {
+  const story = defragmentTo(45, new Story());
+  Object.assign(story.runs[0]!.status!, { compactedRevision: 90 });
+  story.pass(10, using(82, { revision: 200, compactRevision }));
+  expect([story.runs.length, /^FileGrowsBack/.test(story.trouble ?? '')]).toEqual([runs, runs === 1]);
+});
+
+/** A run has shrunk the files from 88 % of the quota to `percent`. */
+function defragmentTo(percent: number, story = besideFlag()): Story {
   story.pass(10, using(88, { sizeInUseBytes: percent * MiB }));
   for (const member of story.runs.at(-1)!.status!.members!)
     Object.assign(member, { result: 'Defragmented', sizeBytesAfter: percent * MiB });

@@ -47,3 +47,18 @@ test.each([
   const gone = listExpired(all, { last: 1, failed: 0, momentDays: 7, ...more }, now);
   expect(all.flatMap((one) => (gone.includes(one) ? [] : one.name)).join(' ')).toBe(names);
 });
+
+test.each([
+  [2, '1 10 20 30 40'],
+  [1, '1 10 20'],
+])(
+  'with last: %d, the first snapshot before a compaction stays as long as the scheduled one before it',
+  (last, names) => {
+    const saver = { isInterim: true, isBeforeCompaction: true };
+    const all = [1, 5, 10, 15, 20, 25, 30, 40].map((age) =>
+      taken(age, age % 20 === 0 ? {} : age === 15 ? { isInterim: true } : saver),
+    );
+    const gone = expired(all, { last, failed: 0 }, now);
+    expect(all.flatMap((one) => (gone.includes(one) ? [] : one.name)).join(' ')).toBe(names);
+  },
+);

@@ -113,10 +113,6 @@ spec:
                   message: spec must have at most one of keepRevisions and keepSeconds
                 - rule: has(self.keepRevisions) || has(self.keepSeconds) || has(self.defragment)
                   message: "spec must have keepRevisions, keepSeconds or defragment: without any of them there is nothing to do"
-                - rule: has(self.keepRevisions) || has(self.keepSeconds) || !has(self.nearQuota) || !(has(self.nearQuota.keepRevisions) ||
-                    has(self.nearQuota.keepSeconds))
-                  message: "spec.nearQuota must not have keepRevisions or keepSeconds unless spec has one too: a policy that only
-                    defragments never compacts"
               required:
                 - clusterName
                 - schedule
@@ -254,7 +250,8 @@ spec:
                       minimum: 0
                       maximum: 9007199254740991
                     keepSeconds:
-                      description: "The age up to which such a compaction keeps revisions, in seconds. Default: what the policy keeps."
+                      description: "The age up to which such a compaction keeps revisions, in seconds. Default: what the policy keeps, or else
+                        five minutes."
                       type: integer
                       format: int32
                       minimum: 1

@@ -145,8 +145,9 @@ spec:
                   type: boolean
                   default: true
                 urgentBecause:
-                  description: "Why the compaction is urgent. The operator sets this near the quota. An urgent compaction waits neither
-                    for a member that is down, nor for changes to be archived. Default: it is not urgent."
+                  description: "Why the compaction is urgent. The operator sets this near the quota. An urgent compaction does not wait
+                    for a member that is down. It waits for a backup only up to 95 % of the quota. Default: it is not
+                    urgent."
                   type: string
                   maxLength: 1024
             status:

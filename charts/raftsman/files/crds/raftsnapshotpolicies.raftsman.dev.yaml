@@ -7,7 +7,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "187"
+    raftsman.dev/extent: "190"
 spec:
   group: raftsman.dev
   names:
@@ -973,6 +973,22 @@ spec:
                   maximum: 9007199254740991
                 snapshotsForFalls:
                   description: The interim snapshots that the policy took because the number of keys fell. While it keeps falling, the
+                    pauses between them grow, up to an hour.
+                  type: object
+                  required:
+                    - firstTime
+                    - lastTime
+                  properties:
+                    firstTime:
+                      description: The time of the first snapshot in the present series.
+                      type: string
+                      format: date-time
+                    lastTime:
+                      description: The time of the last one.
+                      type: string
+                      format: date-time
+                snapshotsNearQuota:
+                  description: The interim snapshots that the policy took before compactions near the quota. While these keep coming, the
                     pauses between them grow, up to an hour.
                   type: object
                   required:

@@ -171,8 +171,20 @@ function keptCopy(copy: Snapshot, held: ReadonlySet<string>, needed?: ReadonlySe
 
 /** A copy that does not exist yet, as retention would see it. Only the rules would keep it. */
 function asCopied(first: Snapshot): Kept {
-  const { name, at, due, sizeBytes, of, revision, isBase, isInterim } = keptOf(first);
-  return { name, at, due, sizeBytes, of, revision, isBase, isInterim, outcome: 'succeeded', deleting: false };
+  const { name, at, due, sizeBytes, of, revision, isBase, isInterim, isBeforeCompaction } = keptOf(first);
+  return {
+    name,
+    at,
+    due,
+    sizeBytes,
+    of,
+    revision,
+    isBase,
+    isInterim,
+    isBeforeCompaction,
+    outcome: 'succeeded',
+    deleting: false,
+  };
 }
 
 /** Reasons of a copy that makes progress, or waits for something that comes by itself. */
@@ -268,7 +280,7 @@ export function copyManifest(
         [TAKEN_AT]: timestamp(keptOf(first).at),
         ...(scheduled === undefined ? {} : { [SCHEDULED_AT]: scheduled }),
         ...(keptOf(first).isBase && { [BASE]: 'true' }),
-        ...(keptOf(first).isInterim && { [INTERIM]: 'true' }),
+        ...(keptOf(first).isInterim && { [INTERIM]: first.metadata.annotations![INTERIM]! }),
       },
     },
     spec: {

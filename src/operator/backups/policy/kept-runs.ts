@@ -11,7 +11,7 @@ import { revisionStep } from '../../../base/lineage.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { quantity } from '../../../kube/quantity.ts';
 import { type ArchiveState, judgeWithKey, lacksKey, usesWithKey } from '../../resources/backups/restorable.ts';
-import { BASE, INTERIM, SCHEDULED_AT } from '../../resources/labels.ts';
+import { BASE, BEFORE_COMPACTION, INTERIM, SCHEDULED_AT } from '../../resources/labels.ts';
 import { isAhead, type Kept, type Retention, zoneOf } from '../../schedule/index.ts';
 import { good, hasEnded } from './policy-failures.ts';
 
@@ -79,6 +79,7 @@ export function keptOf(snapshot: Live<RaftSnapshot>, restores = usesWithKey(snap
     // Without the key, the pod that archives changes no longer tells which gaps this snapshot ends.
     isBase: metadata.annotations?.[BASE] !== undefined || lacksKey(snapshot),
     isInterim: metadata.annotations?.[INTERIM] !== undefined,
+    isBeforeCompaction: metadata.annotations?.[INTERIM] === BEFORE_COMPACTION,
     proven: verified === 'True',
     // The archive is being verified.
     inUse: verified === 'Unknown',

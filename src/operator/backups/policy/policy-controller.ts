@@ -54,6 +54,7 @@ export interface PolicyControllerOptions<P extends ScheduledPolicy, R extends Sc
     | 'restoredClusterId'
     | 'searchesSince'
     | 'mayLackData'
+    | 'isAwaited'
     | 'restoreTimes'
     | 'space'
     | 'counted'

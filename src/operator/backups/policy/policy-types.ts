@@ -105,6 +105,8 @@ export interface PolicyObserved<P extends ScheduledPolicy, R extends ScheduledRu
   readonly searchesSince?: string | undefined;
   /** The cluster may have started without data that the store has. */
   readonly mayLackData?: boolean | undefined;
+  /** A compaction near the quota waits for a snapshot of this policy. */
+  readonly isAwaited?: boolean | undefined;
   /** The restores that people asked for, which may have changed the number of keys. */
   readonly restoreTimes?: readonly RestoreTime[];
   /** Absent until the operator has counted the cluster's keys. */

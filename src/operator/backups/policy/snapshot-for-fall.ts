@@ -7,7 +7,7 @@
  */
 import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
-import { continueSeries } from '../../changes/snapshot-series.ts';
+import { continueSeries } from '../../resources/backups/snapshot-series.ts';
 import type { KeyCount } from '../../resources/key-drops/key-counts.ts';
 import { INTERIM } from '../../resources/labels.ts';
 import { mayBeDrop } from './key-drops.ts';

@@ -6,7 +6,14 @@
 import { CHANGES_ARCHIVED, fillChangesDefaults } from '../../../api/changes.ts';
 import type { AnyCluster } from '../../../api/cluster.ts';
 import { type Explanation, findCondition, isTrue } from '../../../api/conditions.ts';
-import { raftCluster, raftRestore, raftSnapshot, raftSnapshotPolicy, raftSnapshotStore } from '../../../api/kinds.ts';
+import {
+  raftCluster,
+  raftCompaction,
+  raftRestore,
+  raftSnapshot,
+  raftSnapshotPolicy,
+  raftSnapshotStore,
+} from '../../../api/kinds.ts';
 import { apiVersion } from '../../../api/meta.ts';
 import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
 import { storeNameIn, targetName } from '../../../api/restore.ts';
@@ -17,12 +24,24 @@ import { timestamp } from '../../../api/timestamp.ts';
 import { DAY_MS } from '../../../base/time-units.ts';
 import { type Key, type KubeObject, keyBeside, keyOf, type Live } from '../../../kube/objects.ts';
 import { planSnapshotForChanges } from '../../changes/snapshot-for-changes.ts';
+import { awaitsBackup, chooseSaver } from '../../compaction/await-backup.ts';
 import { mayHaveMissedData } from '../../rebuild/missed-data.ts';
 import { markExpired } from '../../resources/backups/archive-ownership.ts';
 import { findRestorable, judgeArchive, newestFirst, usesWithKey } from '../../resources/backups/restorable.ts';
+import { continueSeries } from '../../resources/backups/snapshot-series.ts';
 import { MADE_AT } from '../../resources/conditions/outcome.ts';
 import { allClusters, anyCluster, byLabel, type Dependencies, selections } from '../../resources/dependencies.ts';
-import { BASE, CLUSTER, COPIED_BY, FLEET, INTERIM, MANAGED_BY, POLICY, SCHEDULED_AT } from '../../resources/labels.ts';
+import {
+  BASE,
+  BEFORE_COMPACTION,
+  CLUSTER,
+  COPIED_BY,
+  FLEET,
+  INTERIM,
+  MANAGED_BY,
+  POLICY,
+  SCHEDULED_AT,
+} from '../../resources/labels.ts';
 import { findDifference } from '../../resources/members/odd-members.ts';
 import { explainReadOnly, isFull, readySince, storeFor } from '../../resources/stores/store-readiness.ts';
 import { same } from '../../runtime/manifests.ts';
@@ -79,6 +98,7 @@ export const snapshotRuns: RunKind<RaftSnapshotPolicy, RaftSnapshot> = {
   },
   extra: (observed, now, failures) =>
     snapshotAfterRestore(observed) ??
+    snapshotBeforeCompaction(observed, now) ??
     preferEarlier(
       chooseExtra(planMakeUp(observed, now, failures), snapshotForChanges(observed, now)),
       planSnapshotForFall(observed, now),
@@ -163,6 +183,19 @@ function snapshotAfterRestore(observed: PolicyObserved<RaftSnapshotPolicy, RaftS
     why: 'a restore or a recovery has replaced the data of the cluster',
     annotations: { [RESTORED_ID]: restoredClusterId, ...(policy.spec.changes && { [BASE]: 'true' }) },
     status: { restoredClusterId },
+  };
+}
+
+function snapshotBeforeCompaction(
+  { policy, isAwaited }: PolicyObserved<RaftSnapshotPolicy, RaftSnapshot>,
+  now: Date,
+): ExtraRun | undefined {
+  if (!isAwaited) return undefined;
+  return {
+    isDue: true,
+    why: 'a compaction near the quota is about to delete old revisions',
+    annotations: { [INTERIM]: BEFORE_COMPACTION },
+    status: { snapshotsNearQuota: continueSeries(policy.status?.snapshotsNearQuota, [], now).next },
   };
 }
 
@@ -329,6 +362,12 @@ export function snapshotPolicyController(deps: Dependencies): ControllerDefiniti
         restoredIdOf(before) !== restoredIdOf(after) || !same(before.status?.firstStart, after.status?.firstStart),
     }),
     watch({
+      kind: raftCompaction,
+      selector: own,
+      keys: (run) => views.policies.cache.byIndex('cluster', keyBeside(run, run.spec.clusterName)).map(keyOf),
+      changed: (before, after) => awaitsBackup(before) !== awaitsBackup(after),
+    }),
+    watch({
       kind: raftSnapshotStore,
       selector: own,
       keys: ofStore,
@@ -419,6 +458,10 @@ export function snapshotPolicyController(deps: Dependencies): ControllerDefiniti
         restoredClusterId: restoredIdOf(cluster),
         searchesSince: store && awaitedSince(store) && readySince(store),
         mayLackData: cluster && store && mayHaveMissedData(cluster, store),
+        isAwaited:
+          views.compactions.byIndex('cluster', clusterKey).some(awaitsBackup) &&
+          chooseSaver(views.policies.byIndex('cluster', clusterKey), new Date(deps.clock.now()))?.metadata.name ===
+            policy.metadata.name,
         counted: deps.keys.of(clusterKey),
         deletionRuns: deps.changes.inStores(clusterKey).find(({ report }) => report?.deletionRuns)?.report
           ?.deletionRuns,

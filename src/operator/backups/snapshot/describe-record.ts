@@ -2,7 +2,7 @@
 import type { RaftSnapshotStore } from '../../../api/store.ts';
 import type { RecordNote } from '../../../archives/stores/record-note.ts';
 import type { Live } from '../../../kube/objects.ts';
-import { BASE, COPIED_BY, INTERIM, POLICY } from '../../resources/labels.ts';
+import { BASE, BEFORE_COMPACTION, COPIED_BY, INTERIM, POLICY } from '../../resources/labels.ts';
 import type { SnapshotObserved } from './snapshot-types.ts';
 
 export function describeRecord(
@@ -19,5 +19,6 @@ export function describeRecord(
     copyOf: first?.status?.key,
     isBase: BASE in annotations || undefined,
     isInterim: INTERIM in annotations || undefined,
+    isBeforeCompaction: annotations[INTERIM] === BEFORE_COMPACTION || undefined,
   };
 }

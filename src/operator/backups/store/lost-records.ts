@@ -10,6 +10,7 @@ import type { Live } from '../../../kube/objects.ts';
 import { keyInRecord, spareName } from '../../resources/backups/archive-ownership.ts';
 import {
   BASE,
+  BEFORE_COMPACTION,
   CLUSTER,
   COPIED_BY,
   FLEET,
@@ -93,7 +94,7 @@ function buildBare(
         ...(due && { [SCHEDULED_AT]: timestamp(due) }),
         ...(original && { [TAKEN_AT]: timestamp(held.takenAt) }),
         ...(note.isBase && { [BASE]: 'true' }),
-        ...(note.isInterim && { [INTERIM]: 'true' }),
+        ...(note.isInterim && { [INTERIM]: note.isBeforeCompaction ? BEFORE_COMPACTION : 'true' }),
       },
     },
     spec: {

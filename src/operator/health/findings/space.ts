@@ -98,7 +98,7 @@ export const nearQuota = defineTrouble({
   id: 'NearQuota',
   weight: NEEDS_YOU,
   manual:
-    'It is [near its quota](compaction.md#near-the-quota), and compaction cannot make room. A running snapshot goes first, and so does a restore that needs old revisions. No member of etcd is defragmented while a voting member is down.',
+    'It is [near its quota](compaction.md#near-the-quota), and compaction cannot make room. A restore that needs old revisions goes first, and up to 95 % so does a snapshot. No member of etcd is defragmented while a voting member is down.',
   /** Why compaction near the quota has not made room. Without a policy, the cluster's own status tells it. */
   find(cluster: AnyCluster, policy?: Policy) {
     const { reason = '', message = '' } =

@@ -69,6 +69,7 @@ const runWeights = {
   WaitingForCompaction: forTransfer,
   WaitingForOperation: forTransfer,
   WaitingForRestore: forTransfer,
+  WaitingForBackup: forTransfer,
   WaitingForSnapshot: forTransfer,
 
   AuthenticationRequired: forPerson,

@@ -52,6 +52,18 @@ export const DISARM_BELOW_PERCENT = 90;
 
 export const isHeapFull = (status: MemberStatus): boolean => heapPercentOf(status) > DISARM_BELOW_PERCENT;
 
+export const reportsSpaceAlarm = ({ alarms }: MemberStatus): boolean => alarms.some(({ type }) => type === 'NoSpace');
+
+/** From this share of a limit on, a compaction waits for no backup. Soon after, writes would stop. */
+export const MAX_SPARING_PERCENT = 95;
+
+/** `quota`: for a member that does not report its own. etcd reuses the free space in its file. */
+export function isAlmostFull(status: MemberStatus, quota: number): boolean {
+  const { sizeInUseBytes, quotaBytes = quota } = status;
+  const ofQuota = quotaBytes > 0 ? (100 * sizeInUseBytes) / quotaBytes : 0;
+  return reportsSpaceAlarm(status) || Math.max(ofQuota, heapPercentOf(status)) >= MAX_SPARING_PERCENT;
+}
+
 export const hasSpaceAlarm = (cluster: Pick<AnyCluster, 'status'> | undefined): boolean =>
   cluster?.status?.alarms?.some(({ type }) => type === 'NoSpace') ?? false;
 

@@ -3,7 +3,7 @@
  */
 
 import { isExternal } from '../../../api/cluster.ts';
-import { deletesHistory, fillNearQuota } from '../../../api/compaction.ts';
+import { deletesHistory } from '../../../api/compaction.ts';
 import { upTo } from '../../../api/conditions.ts';
 import type { PutBack } from '../../../api/put-back.ts';
 import { explainPutBackReason } from '../../../api/put-back-reasons.ts';
@@ -124,21 +124,19 @@ function describeCompaction({ cluster, compactionPolicies = [] }: PutBackContext
     return `, which its members do by ${RETENTION_FLAG} ${cluster.spec.engine.flags?.[RETENTION_FLAG]}`;
   const after = (seconds = 0) => now.getTime() + 1000 * seconds;
   const guard = findQuotaGuard(cluster, compactionPolicies);
-  if (guard && !guard.policy)
-    return `, which the operator does near the quota, at ${timestamp(new Date(after(guard.spec.keepSeconds)))} at the earliest`;
-  const [first] = compactionPolicies
-    .flatMap((policy) => {
-      const { metadata, spec, status } = policy;
-      const next = Date.parse(status?.nextScheduleTime ?? '');
-      const compacts = !spec.suspend && deletesHistory(spec) && !Number.isNaN(next);
-      const times = [
-        Math.max(next, after(spec.keepSeconds)),
-        ...(policy === guard?.policy ? [after(fillNearQuota(spec).keepSeconds)] : []),
-      ];
-      return compacts ? [{ name: metadata.name, at: Math.min(...times) }] : [];
-    })
-    .sort((a, b) => a.at - b.at);
+  const scheduled = compactionPolicies.flatMap(({ metadata, spec, status }) => {
+    const next = Date.parse(status?.nextScheduleTime ?? '');
+    const compacts = !spec.suspend && deletesHistory(spec) && !Number.isNaN(next);
+    return compacts
+      ? { who: `RaftCompactionPolicy "${metadata.name}" does`, at: Math.max(next, after(spec.keepSeconds)) }
+      : [];
+  });
+  const urgent =
+    guard && deletesHistory(guard.rule)
+      ? { who: 'the operator does near the quota,', at: after(guard.rule.keepSeconds) }
+      : [];
+  const [first] = scheduled.concat(urgent).sort((a, b) => a.at - b.at);
   return first
-    ? `, which RaftCompactionPolicy "${first.name}" does at ${timestamp(new Date(first.at))} at the earliest`
+    ? `, which ${first.who} at ${timestamp(new Date(first.at))} at the earliest`
     : ', for which no RaftCompactionPolicy has a time';
 }

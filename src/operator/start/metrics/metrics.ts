@@ -14,7 +14,6 @@ import type { Clock } from '../../../base/clock.ts';
 import { findLargestLag, type MemberStatus } from '../../../engines/engine.ts';
 import { type Key, type KubeObject, keyBeside, keyOf, type Live } from '../../../kube/objects.ts';
 import { good } from '../../backups/policy/policy-failures.ts';
-import { guardOf } from '../../compaction/near-quota-observe.ts';
 import { changesRow } from '../../health/changes-row.ts';
 import { listFindings } from '../../health/findings/list-findings.ts';
 import type { ChangesRow } from '../../health/shown.ts';
@@ -22,6 +21,7 @@ import { findRelated } from '../../resources/backups/related.ts';
 import { type ArchiveState, judgeArchive } from '../../resources/backups/restorable.ts';
 import type { Views } from '../../resources/dependencies.ts';
 import { isLasting } from '../../resources/labels.ts';
+import { guardOf } from '../../resources/space/quota-guard.ts';
 import type { Archived } from '../../resources/stores/archived-changes.ts';
 import type { Latest } from '../../runtime/latest.ts';
 import type { Cache } from '../../runtime/runtime-types.ts';
@@ -92,7 +92,7 @@ function registerClusters(registry: Registry, source: MetricsSource): void {
       const key = name === undefined ? undefined : keyBeside(cluster, name);
       const lastSnapshot = key === undefined ? undefined : snapshots.cache.get(key);
       const lag = findLargestLag(source.members(keyOf(cluster)));
-      const compactsNearQuota = deletesHistory(guardOf(source.views, cluster)?.spec ?? {});
+      const compactsNearQuota = deletesHistory(guardOf(source.views, cluster)?.rule ?? {});
       return [
         labelsOf(cluster),
         { cluster, lastSnapshot, compactsNearQuota, leaderChanges: changes.of(cluster), lag },

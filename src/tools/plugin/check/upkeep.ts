@@ -2,12 +2,7 @@
 
 import { CHANGES_ARCHIVED } from '../../../api/changes.ts';
 import { isExternal, productOf } from '../../../api/cluster.ts';
-import {
-  deletesHistory,
-  fillNearQuota,
-  type NearQuotaSpec,
-  type RaftCompactionPolicy,
-} from '../../../api/compaction.ts';
+import { deletesHistory, type RaftCompactionPolicy } from '../../../api/compaction.ts';
 import { findCondition } from '../../../api/conditions.ts';
 import { raftCompactionPolicy, raftSnapshotPolicy, raftSnapshotStore } from '../../../api/kinds.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
@@ -25,6 +20,7 @@ import {
   compactsByFlag,
   findQuotaGuard,
   isRetentionOn,
+  type QuotaRule,
   RETENTION_FLAG,
 } from '../../../operator/resources/space/quota-guard.ts';
 import { expireCommand } from '../../../operator/resources/stores/expired-snapshots.ts';
@@ -61,7 +57,8 @@ export function checkCompaction(facts: CheckFacts): CheckFinding | undefined {
   if (unseen) return unseen;
   const guard = findQuotaGuard(cluster, all);
   const [full] = describeTimeLeft(details.fullTime, now);
-  if (guard && !guard.policy) return checkDefault(facts, guard.spec, full);
+  const isScheduled = policies.some(({ spec }) => deletesHistory(spec));
+  if (guard?.rule.keepSeconds && !isScheduled) return checkDefault(facts, guard.rule, full);
   if (holdsKubernetes(facts) && policies.length === 0)
     return full
       ? {
@@ -72,7 +69,7 @@ export function checkCompaction(facts: CheckFacts): CheckFinding | undefined {
         }
       : { result: 'Note', message: 'kube-apiserver compacts its etcd every five minutes, unless that is turned off' };
   const suspended = all.find(({ spec }) => spec.suspend && deletesHistory(spec));
-  if (full && !deletesHistory(guard?.spec ?? {})) {
+  if (full && !deletesHistory(guard?.rule ?? {})) {
     const advice = 'add a RaftCompactionPolicy with keepSeconds and nearQuota. To see what grows:';
     return {
       result: 'Problem',
@@ -95,10 +92,10 @@ export function checkCompaction(facts: CheckFacts): CheckFinding | undefined {
 }
 
 /** `full`: when the quota is reached at the present rate. Only a compaction shows how much of that is history. */
-function checkDefault({ cluster, details }: CheckFacts, spec: NearQuotaSpec, full: string | undefined): CheckFinding {
+function checkDefault({ cluster, details }: CheckFacts, rule: QuotaRule, full: string | undefined): CheckFinding {
   const trouble = nearQuota.find(cluster);
   if (trouble) return { result: 'Problem', message: trouble.message, command: trouble.command };
-  const { percent, keepSeconds = 0 } = fillNearQuota(spec);
+  const { percent, keepSeconds = 0 } = rule;
   const message = `keeps all revisions, or ${spanWords(keepSeconds * 1000)} at ${percent} % of the quota`;
   if (!full) return { result: 'Good', message };
   return {

@@ -461,7 +461,7 @@ const rows: Row[] = [
     'compaction',
     /^Problem not enough.*raftsman usage/,
   ],
-  ['it only defragments', { policies: [compaction({})] }, 'compaction', /^Note/],
+  ['it only defragments', { policies: [compaction({})] }, 'compaction', /^Good keeps all revisions, or 5 minutes/],
   [
     'by a flag',
     { policies: [], spec: { engine: { flags: { 'auto-compaction-retention': '1h' } } } },
@@ -472,7 +472,7 @@ const rows: Row[] = [
     'it fills up',
     { policies: [compaction({})], status: { fullTime: ago(-3 * 3600) } },
     'compaction',
-    /^Problem.*full in about 3 hours/,
+    /^Note.*If live keys are what grows.*full in about 3 hours/,
   ],
   [
     'it fails',

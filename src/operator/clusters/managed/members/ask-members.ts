@@ -10,6 +10,8 @@ import { type Key, keyOf, type Live } from '../../../../kube/objects.ts';
 import type { Dependencies } from '../../../resources/dependencies.ts';
 import { isMember } from '../../../resources/labels.ts';
 import { findOwn, podReady } from '../../../resources/pods/pods.ts';
+import { guardOf } from '../../../resources/space/quota-guard.ts';
+import { findQuota, reportsSpaceAlarm } from '../../../resources/space/space.ts';
 import { VersionCounts } from '../../../resources/space/version-counts.ts';
 import { messageOf } from '../../../runtime/event-words.ts';
 import { type PollAnswer, Polls, type Question } from '../../../runtime/polls.ts';
@@ -107,6 +109,7 @@ export function inOrder(present: readonly Present[]): Pick<Maintained, 'leader' 
 const CALM_MS = 3_000;
 const ANXIOUS_MS = 200;
 const STATUS_TIMEOUT_MS = 1_800;
+const METRICS_TIMEOUT_MS = 300;
 
 /** Includes the time to find out in which way a member is silent. */
 const POLL_TIMEOUT_MS = 2_300;
@@ -336,9 +339,19 @@ export class MemberPolls {
         const late = tookLong && before?.tookLong === true;
         // The same object tells the poller that nothing has changed.
         if (before?.status === status && before.tookLong === tookLong && before.late === late) return before;
-        return { status, tookLong, late };
+        return { status: await this.#addCompactRevision(key, engine, endpoint, status, signal), tookLong, late };
       },
     };
+  }
+
+  /** It costs a page of metrics, and matters only to the compaction near the quota. */
+  async #addCompactRevision(key: Key, engine: Engine, endpoint: Endpoint, status: MemberStatus, signal: AbortSignal) {
+    const { views } = this.#deps;
+    const cluster = engine.readCompactRevision && status.leaderId === status.memberId && views.clusters.get(key);
+    if (!cluster) return status;
+    const threshold = (findQuota(cluster, status) ?? Infinity) * (guardOf(views, cluster)?.rule.percent ?? Infinity);
+    if (!reportsSpaceAlarm(status) && 100 * status.sizeBytes < threshold) return status;
+    return { ...status, compactRevision: await engine.readCompactRevision!(endpoint, signal, METRICS_TIMEOUT_MS) };
   }
 }
 

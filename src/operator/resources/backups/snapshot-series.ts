@@ -1,6 +1,6 @@
 /** The pauses between extra snapshots with one cause. They double while the cause keeps coming back. */
-import { timestamp } from '../../api/timestamp.ts';
-import { MINUTE_MS } from '../../base/time-units.ts';
+import { timestamp } from '../../../api/timestamp.ts';
+import { MINUTE_MS } from '../../../base/time-units.ts';
 
 const MIN_PAUSE_MS = MINUTE_MS;
 export const MAX_PAUSE_MS = 60 * MINUTE_MS;

@@ -1,0 +1,47 @@
+/**
+ * Decides whether an urgent compaction first waits for an interim snapshot. Without archived changes, the revisions that
+ * it deletes may be the only copy of good values.
+ */
+import type { RaftCompaction } from '../../api/compaction.ts';
+import { findCondition, isTrue } from '../../api/conditions.ts';
+import type { RaftSnapshotPolicy } from '../../api/policy.ts';
+import type { RaftSnapshot } from '../../api/snapshot.ts';
+import type { Live } from '../../kube/objects.ts';
+import { usesWithKey } from '../resources/backups/restorable.ts';
+import { continueSeries } from '../resources/backups/snapshot-series.ts';
+import { findTarget, isPressed, type SpaceObserved } from './near-quota-plan.ts';
+
+export interface BackupsSeen extends Pick<SpaceObserved, 'cluster' | 'answers' | 'samples' | 'archiving'> {
+  readonly policies: readonly RaftSnapshotPolicy[];
+  readonly snapshots: readonly Live<RaftSnapshot>[];
+}
+
+/** The name of the policy whose snapshot the run waits for. */
+export function findAwaitedPolicy(run: Live<RaftCompaction>, seen: BackupsSeen, now: Date): string | undefined {
+  const { metadata, spec, status } = run;
+  const mayWait = spec.urgentBecause !== undefined && status?.compactedAt === undefined;
+  if (!mayWait || seen.archiving.length > 0 || isPressed(seen)) return undefined;
+  const target = findTarget(spec, seen, now);
+  // One try is enough, whatever becomes of it.
+  const isEnough = (snapshot: Live<RaftSnapshot>) =>
+    snapshot.metadata.creationTimestamp >= metadata.creationTimestamp ||
+    (usesWithKey(snapshot).restores &&
+      snapshot.status?.clusterId === seen.cluster.status?.clusterId &&
+      (snapshot.status?.revision ?? 0) >= target);
+  const originals = seen.snapshots.filter((snapshot) => snapshot.spec.copyOf === undefined);
+  return target <= 1 || originals.some(isEnough) ? undefined : chooseSaver(seen.policies, now)?.metadata.name;
+}
+
+/** Undefined while no policy has a ready store, and during the pause between two such snapshots. */
+export function chooseSaver(policies: readonly RaftSnapshotPolicy[], now: Date): RaftSnapshotPolicy | undefined {
+  const [policy] = policies
+    .filter(
+      ({ metadata, spec, status }) =>
+        isTrue(status?.conditions, 'Ready') && !spec.suspend && !metadata.deletionTimestamp,
+    )
+    .sort((a, b) => a.metadata.name.localeCompare(b.metadata.name));
+  return continueSeries(policy?.status?.snapshotsNearQuota, [], now).notBefore > now ? undefined : policy;
+}
+
+export const awaitsBackup = ({ status }: RaftCompaction): boolean =>
+  findCondition(status?.conditions, 'Complete')?.reason === 'WaitingForBackup';
