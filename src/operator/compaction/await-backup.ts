@@ -1,6 +1,6 @@
 /**
- * Decides whether an urgent compaction first waits for an interim snapshot. Without archived changes, the revisions that
- * it deletes may be the only copy of good values.
+ * Decides whether an urgent compaction first waits for an interim snapshot. Without archived changes, the revisions
+ * that it deletes may be the only copy of good values.
  */
 import type { RaftCompaction } from '../../api/compaction.ts';
 import { findCondition, isTrue } from '../../api/conditions.ts';

@@ -268,7 +268,7 @@ function reasonsOf(
     reasons.delete(snapshot);
     total -= snapshot.sizeBytes ?? 0;
   }
-  const savers = kept.flatMap((one) => (reasons.has(one) && findSaver(all, one)) || []);
+  const savers = kept.flatMap((regular) => (reasons.has(regular) && findSaver(all, regular)) || []);
   return new Map([...reasons, ...keepInterim(all, savers, maxTotalBytes - total, retention, now)]);
 }
 

@@ -1,4 +1,4 @@
-/** What compacts a cluster when it nears its quota: one of its policies, or else the operator's default. And what that keeps. */
+/** What compacts a cluster near its quota, a policy or the default, and which revisions that keeps. */
 import { type AnyCluster, isExternal } from '../../../api/cluster.ts';
 import {
   deletesHistory,

@@ -464,7 +464,7 @@ const rows: Row[] = [
   ['it only defragments', { policies: [compaction({})] }, 'compaction', /^Good keeps all revisions, or 5 minutes/],
   [
     'by a flag',
-    { policies: [], spec: { engine: { flags: { 'auto-compaction-retention': '1h' } } } },
+    { policies: [], spec: { engine: { type: 'Etcd', flags: { 'auto-compaction-retention': '1h' } } } },
     'compaction',
     /^Good/,
   ],
@@ -634,7 +634,11 @@ const rows: Row[] = [
   ],
   [
     'only the spec has the flag',
-    { policies: [], spec: { engine: { flags: { 'auto-compaction-retention': '1h' } } }, last: { args: [] } },
+    {
+      policies: [],
+      spec: { engine: { type: 'Etcd', flags: { 'auto-compaction-retention': '1h' } } },
+      last: { args: [] },
+    },
     'compaction',
     /^Note c-2 runs without/,
   ],
