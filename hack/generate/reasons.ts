@@ -306,7 +306,9 @@ export const reasons: Vocabulary['reasons'] = {
     FileGrowsBack:
       'The file of etcd is [near the quota](../run/compaction.md#near-the-quota) again, but no larger than before its defragmentation.',
     DataFillQuota:
-      'A compaction [near the quota](../run/compaction.md#near-the-quota) has not freed enough. Run `kubectl raftsman usage`.',
+      'A compaction [near the quota](../run/compaction.md#near-the-quota) has not freed enough. `status` prints the next step.',
+    HistoryFillsQuota:
+      'The cluster is full, and has old revisions that are to be kept. `status` prints the command that deletes them.',
     CompactionHeldUp:
       'The cluster is short of space, and something keeps a compaction from helping. The message says what.',
     QuotaUnknown:

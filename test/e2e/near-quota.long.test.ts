@@ -103,7 +103,7 @@ async function fillWithLiveKeys(cluster: LiveCluster, writer: Writer): Promise<v
   });
   expect(status?.health).toMatchObject({
     state: 'Down',
-    command: `kubectl raftsman usage ${cluster.name} -n ${kubectl.namespace}`,
+    command: `kubectl raftsman compact ${cluster.name} -n ${kubectl.namespace} --keep 0`,
   });
   await writer.expectData();
 }

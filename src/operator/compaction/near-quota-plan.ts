@@ -224,8 +224,7 @@ function hasGrown({ cluster, rule }: SpaceObserved, fullest?: MemberSpace, last?
  * holds clearly less data than that run left.
  */
 function hasGrownBack({ cluster, answers, compactions, rule }: SpaceObserved, fullest: MemberSpace): boolean {
-  const ownRevision = Math.max(0, ...compactions.map(({ status }) => status?.compactedRevision ?? 0));
-  const othersCompact = !deletesHistory(rule) || findCompacted(answers) > ownRevision;
+  const othersCompact = !deletesHistory(rule) || findCompacted(answers) > findOwnCompacted(compactions);
   if (!othersCompact || !countsFile(cluster) || isFull(answers)) return false;
   const { countedBytes, inUseBytes, quotaBytes } = fullest;
   const minGrowth = quotaBytes * MIN_GROWTH_SHARE;
@@ -265,6 +264,9 @@ const newestRevision = (answers: Answers): number => Math.max(...[...answers.val
 
 const findCompacted = (answers: Answers): number =>
   Math.max(...answers.values().map(({ compactRevision = 0 }) => compactRevision));
+
+const findOwnCompacted = (compactions: readonly RaftCompaction[]): number =>
+  Math.max(0, ...compactions.map(({ status }) => status?.compactedRevision ?? 0));
 
 /** The revision up to which a compaction is allowed now. 0: none. */
 export function findTarget(
@@ -315,7 +317,7 @@ const quotaUnknown = {
 /** These stay until the members show otherwise, so that the cluster's health does not change with each run. */
 function recallTrouble({ trouble }: Guard): NearQuotaPlan['trouble'] {
   const { reason = '', message = '' } = trouble ?? {};
-  return ['QuotaUnknown', 'DataFillQuota', 'FileGrowsBack', 'CompactionHeldUp'].includes(reason)
+  return ['QuotaUnknown', 'DataFillQuota', 'HistoryFillsQuota', 'FileGrowsBack', 'CompactionHeldUp'].includes(reason)
     ? { reason, message }
     : undefined;
 }
@@ -367,8 +369,9 @@ function explainPressure(
   const cure =
     deletesHistory(rule) || !isExternal(cluster) ? `keep fewer old revisions ${where}` : 'let clients compact sooner';
   const [limit, raise] = fullest?.isOfHeap ? ['the heap', `raise ${MORE_HEAP}`] : ['the quota', raiseOf(cluster)];
+  const oldest = Math.max(findCompacted(answers), findOwnCompacted(observed.compactions));
   return {
-    reason: 'DataFillQuota',
+    reason: isFull(answers) && oldest < newestRevision(answers) ? 'HistoryFillsQuota' : 'DataFillQuota',
     message: `a compaction has not freed enough: live keys, and the old revisions that must stay, fill ${limit}. Delete keys, ${cure}, or ${raise}`,
   };
 }

@@ -189,7 +189,7 @@ export async function compact(session: Session, { words: [clusterName = ''], fla
   );
   if (status?.disarmed === false)
     throw new Failure(
-      `${clusterName} still refuses writes. To see what takes the space:`,
-      pluginCommand('usage', namedAs(cluster)),
+      `${clusterName} still refuses writes. For the next step:`,
+      pluginCommand('status', namedAs(cluster)),
     );
 }

@@ -2,9 +2,11 @@
  * A cluster without a RaftCompactionPolicy is compacted near its quota, with a real API server and real members.
  * @needs root conda go
  */
+import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { configMaps } from '../../../src/kube/kinds.ts';
 import { decodeRecord, recordRefOf } from '../../../src/operator/resources/space/revision-record.ts';
+import { Reader } from '../../e2e/pages.ts';
 import { patientClient } from '../../etcd/client.ts';
 import { until } from '../../setup/until.ts';
 import { createSettledPolicy, type Ground, kinds, type Plane, plane, small, volumeStore } from '../resources/plane.ts';
@@ -111,3 +113,35 @@ test.concurrent('a full etcd whose members compact takes writes again', () =>
       client.close();
     }
   }));
+
+test.concurrent.each([
+  ['history', 'Etcd', ['--keep 0']],
+  ['keys', 'Embedded', ['--keep 0', 'quotaBytes']],
+])('the printed commands cure a cluster that stays full of %s: %s', (what, type, cures) =>
+  server.on(`full-${what}`, async (ground) => {
+    const engine = { type, quotaBytes: QUOTA_BYTES };
+    await ground.create(kinds.cluster, 'c', { ...small, storage: { size: '1Gi' }, replicas: 1, engine });
+    await ground.condition(kinds.cluster, 'c', 'Ready', { status: 'True' });
+    const connect = () => patientClient({ endpoints: [ground.node.endpoint('c-0')] });
+    const write = (name: string) => {
+      const client = connect();
+      return client.put({ key: Buffer.from(name), value: Buffer.alloc(1 << 18) }).finally(() => client.close());
+    };
+    const fill = async () => {
+      for (let at = 0; at < 100; at++) await write(what === 'keys' ? `key-${at}` : 'again');
+    };
+    const plugin = join(import.meta.dirname, '../../../bin/raftsman');
+    const reader = await Reader.of(server.kubeconfig, { 'kubectl raftsman': plugin });
+    for (const cure of cures) {
+      const command = await until(`a command with ${cure}`, async () => {
+        // A defragmentation may make room for a few more writes.
+        await expect(fill()).rejects.toMatchObject({ code: 'ETCD_NO_SPACE' });
+        const { health } = (await ground.get(kinds.cluster, 'c'))!.status!;
+        return health?.command?.includes(cure) && health.command;
+      });
+      // A compaction that leaves the alarm ends with an error.
+      await reader.type(`${command} || true`);
+    }
+    await until('a write', () => write('after'), { everyMs: 1_000 });
+  }),
+);

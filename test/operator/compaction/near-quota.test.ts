@@ -160,11 +160,17 @@ test('a run that cannot help is repeated only after keys were deleted, and the h
   // Lists of clusters do not read policies.
   expect(judgeCluster({ ...story.cluster, status }, { runs: [], policies: [] }, +now)).toMatchObject({
     state: 'Down',
-    troubles: [{ command }],
+    troubles: [{ command: expect.stringContaining('"quotaBytes":4294967296') }],
   });
 
   expect(story.pass(10, using(85, { revision: 101 })).runs).toHaveLength(2);
   expect([story.pass(70, using(20)).trouble, story.policy.status?.nearQuota]).toEqual([undefined, undefined]);
+});
+
+test('a full cluster is told to delete its old revisions, and only then to raise its quota', () => {
+  const story = new Story().pass(60, using(99, full));
+  expect(story.trouble).toMatch(/^HistoryFillsQuota/);
+  expect(story.pass(60, using(99, { ...full, compactRevision: 100 })).trouble).toMatch(/^DataFillQuota/);
 });
 
 test('with new history the pauses double, but end when half of the room is used, or the alarm is raised', () => {

@@ -28,7 +28,7 @@ const rows: { stall: Stall; lock?: string; staysFull?: RegExp }[] = [
   { stall: ['restoreOfArchive', 'policy', 'Embedded', 1] },
   { stall: ['restoreOfMoment', 'policy', 'Embedded', 1], staysFull: /held up.*RaftRestore.*reads old revisions/ },
   { stall: ['nothing', 'quota', 'Etcd', 1] },
-  { stall: ['nothing', 'compactNothing', 'Etcd', 1], staysFull: /cannot free enough; kubectl raftsman usage/ },
+  { stall: ['nothing', 'compactNothing', 'Etcd', 1], staysFull: /cannot free enough; .* compact .*--keep 0/ },
 ];
 
 let lines: string[];

@@ -17,10 +17,10 @@ function run(disarmed?: boolean): Promise<void> {
   return compact(session as unknown as Session, { words: ['c'], flags: {} } as unknown as PluginCommand);
 }
 
-test('compact fails only if the cluster still refuses writes, and then leads to usage', async () => {
+test('compact fails only if the cluster still refuses writes, and then leads to the cure in status', async () => {
   await run();
   await run(true);
   const failure = await run(false).catch((error) => error);
   expect(failure).toBeInstanceOf(Failure);
-  expect(JSON.stringify([failure, failure.message])).toContain('kubectl raftsman usage c -n default');
+  expect(JSON.stringify([failure, failure.message])).toContain('kubectl raftsman status c -n default');
 });

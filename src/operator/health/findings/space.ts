@@ -5,7 +5,7 @@ import { deletesHistory } from '../../../api/compaction.ts';
 import { findCondition } from '../../../api/conditions.ts';
 import { quantity } from '../../../kube/quantity.ts';
 import { diskOf } from '../../resources/names.ts';
-import { suggestLargerDisk } from '../../resources/pods/sizing.ts';
+import { sizeMember, suggestLargerDisk } from '../../resources/pods/sizing.ts';
 import { DISARM_BELOW_PERCENT, describeFullVolumes } from '../../resources/space/space.ts';
 import { kubectlCommand, namedAs, pluginCommand } from '../cluster-state.ts';
 import type { Trouble } from '../finding.ts';
@@ -16,6 +16,7 @@ import { DOWN, defineTrouble, NEEDS_YOU } from './entry.ts';
 
 const spaceTitles: Readonly<Record<string, string>> = {
   DataFillQuota: 'compaction cannot free enough',
+  HistoryFillsQuota: 'compaction cannot free enough',
   CompactionHeldUp: 'compaction is held up',
   FileGrowsBack: 'its file grows back after each defragmentation',
 };
@@ -30,6 +31,26 @@ export function isBelowQuota(cluster: AnyCluster): boolean {
   const { sizeBytes = Number.NaN, quotaBytes = quotaOf(cluster), versionsPercent = 0 } = cluster.status ?? {};
   if (versionsPercent > DISARM_BELOW_PERCENT) return false;
   return Number.isFinite(quotaBytes) && sizeBytes <= (quotaBytes / 100) * DISARM_BELOW_PERCENT;
+}
+
+/** `hasHistory`: old revisions are left. No figure tells how much they take, so their deletion is tried first. */
+function adviseOnRoom(cluster: AnyCluster, hasHistory: boolean): Pick<Trouble, 'command' | 'steps' | 'needsWords'> {
+  const named = namedAs(cluster);
+  const look = { words: 'To see which keys take the space:', command: pluginCommand('usage', named) };
+  const offer = (words: string, command: string) => ({ command, steps: [{ words, command }, look], needsWords: true });
+  if (isExternal(cluster) || !isFull(cluster)) return { command: look.command };
+  if (hasHistory)
+    return offer(
+      'To delete all old revisions, after which only backups have them:',
+      pluginCommand('compact', named, '--keep 0'),
+    );
+  const { spec, status: { versionsPercent = 0, diskSize = spec.storage.size } = {} } = cluster;
+  if (versionsPercent > DISARM_BELOW_PERCENT) return { command: look.command };
+  const quotaBytes = 2 * quotaOf(cluster);
+  const { disk } = sizeMember(spec, { dataBytes: quotaBytes });
+  const storage = disk.bytes > (quantity(diskSize) ?? 0) ? { size: disk.suggested } : undefined;
+  const patch = JSON.stringify({ spec: { engine: { quotaBytes }, storage } });
+  return offer('To double the quota:', `${kubectlCommand('patch', cluster.kind, named)} --type=merge -p '${patch}'`);
 }
 
 export const full = defineTrouble({
@@ -81,12 +102,13 @@ export const full = defineTrouble({
     const futile = runs
       .filter((run) => run.kind === 'RaftCompaction')
       .filter(({ spec, status }) => deletesHistory(spec) && status?.disarmed === false)
-      .find(({ status }) => status?.clusterId === clusterId && (status?.revision ?? 0) >= revision);
+      .filter(({ status }) => status?.clusterId === clusterId && (status?.revision ?? 0) >= revision)
+      .sort((a, b) => Number(b.spec.keepRevisions === 0) - Number(a.spec.keepRevisions === 0))[0];
     if (futile === undefined || isBelowQuota(cluster)) return undefined;
     return {
       title: `It is full, and ${spaceTitles['DataFillQuota']}`,
       message: findCondition(futile.status?.conditions, 'Complete')?.message ?? '',
-      command: pluginCommand('usage', namedAs(cluster)),
+      ...adviseOnRoom(cluster, futile.spec.keepRevisions !== 0),
       about: nameWithKind(futile),
     };
   },
@@ -109,10 +131,9 @@ export const nearQuota = defineTrouble({
     return {
       title: `It is ${isFull(cluster) ? 'full' : 'near its quota'}, and ${spaceTitles[reason]}`,
       message,
-      command:
-        reason !== 'CompactionHeldUp'
-          ? pluginCommand('usage', namedAs(cluster))
-          : kubectlCommand('describe', teller.kind, namedAs(teller)),
+      ...(reason === 'CompactionHeldUp'
+        ? { command: kubectlCommand('describe', teller.kind, namedAs(teller)) }
+        : adviseOnRoom(cluster, reason !== 'DataFillQuota')),
       ...(policy && { about: nameWithKind(policy), tells: [`problem/${nameWithKind(policy)}`] }),
     };
   },
