@@ -1,7 +1,7 @@
 /**
  * A thread of its own for bcrypt, which takes a processor for a tenth of a second each time. `passwords.ts` starts it.
  */
-import { setPriority } from 'node:os';
+import { getPriority, setPriority } from 'node:os';
 import { parentPort } from 'node:worker_threads';
 import { compareSync, hashSync } from 'bcryptjs';
 
@@ -15,8 +15,9 @@ export interface Done {
 }
 
 // On Linux, this is the priority of this thread alone: members first of all write, and send heartbeats. It is only a
-// little lower. Otherwise users could not sign in on a busy machine before their clients give up.
-setPriority(0, 3);
+// little lower. Otherwise users could not sign in on a busy machine before their clients give up. A priority that
+// is lower already stays, since raising it needs a right that pods lack.
+setPriority(Math.max(3, getPriority()));
 
 parentPort!.on('message', (task: Task) => {
   const result = 'cost' in task ? hashSync(task.password, task.cost) : compareSync(task.password, task.hash);

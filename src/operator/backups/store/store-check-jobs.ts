@@ -22,7 +22,7 @@ import { awaitedSince } from './existing-archives.ts';
 import type { StoreTotals } from './own-archives.ts';
 import { checkJob, checkName, needsTrial, readCheck } from './store-check.ts';
 import { notesOn } from './store-look.ts';
-import { jobPace, type KeyQuestion, nextLookMs, type StoreFinding, type Volume } from './store-plan.ts';
+import { countFailures, jobPace, type KeyQuestion, nextLookMs, type StoreFinding, type Volume } from './store-plan.ts';
 import type { StoreWaiters } from './waiting-for-store.ts';
 
 /** How often to look while a Job runs: its pods have no watch here. */
@@ -31,7 +31,6 @@ const JOB_POLL_MS = 2_000;
 /** The outcome of a check, and when the next one is due. */
 export interface Looked {
   readonly finding: StoreFinding;
-  /** How many checks in a row found the store faulty. */
   readonly failures: number;
   readonly afterMs: number;
   /** On the wall clock, for messages. */
@@ -94,7 +93,7 @@ export class StoreCheckJobs {
     if (before) this.#looked.set(key, before);
     const known = before?.of === of ? before : undefined;
     const conclude = async (finding: StoreFinding): Promise<ReconcileResult> => {
-      const failures = finding.kind === 'ready' ? 0 : (known?.failures ?? 0) + 1;
+      const failures = countFailures(finding, known?.failures);
       const afterMs = nextLookMs(jobPace, failures, this.#waiters.findNewest(key) !== '');
       const looked = { finding, failures, afterMs, nextAt: clock.now() + afterMs };
       this.#looked.set(key, { ...looked, of, volume, dueAt: clock.monotonic() + afterMs });

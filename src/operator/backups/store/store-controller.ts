@@ -41,6 +41,7 @@ import type { StoreSecrets } from './store-credentials.ts';
 import { addTrial, lookAt } from './store-look.ts';
 import {
   archivesOf,
+  countFailures,
   hasReachedPlace,
   isPlaceGone,
   nextLookMs,
@@ -248,8 +249,7 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
     const last = lookedAt.get(key) === at ? statusPolls.answers(key).get('look')?.value : undefined;
     const reached = await lookAt(deps, store, secrets, signal, stale.delete(key) ? undefined : last?.finding);
     const finding = await addTrial(deps, store, secrets, signal, { finding: reached, id: hashStore(store, version) });
-    const before = last?.failures ?? 0;
-    const failures = finding.kind === 'ready' ? 0 : before + 1;
+    const failures = countFailures(finding, last?.failures);
     lookedAt.set(key, at);
     const afterMs = nextLookMs(ownPace, failures, waiters.findNewest(key) !== '');
     return { finding, failures, afterMs, nextAt: clock.now() + afterMs };

@@ -109,27 +109,28 @@ export type StoreAction =
   | { readonly kind: 'status'; readonly status: RaftSnapshotStoreStatus }
   | { readonly kind: 'event'; readonly event: EventInput };
 
-/**
- * How often a store is checked, in milliseconds. A store that does not work is checked less and less often, down to
- * `slowest`.
- */
+/** How often a store is checked, in milliseconds. After each failure, the interval doubles from `first` on. */
 export interface CheckPace {
   readonly working: number;
   readonly first: number;
-  readonly slowest: number;
   /** The longest interval while a snapshot or a restore waits for the store. */
   readonly awaited: number;
 }
 
+/** Policies take no snapshots until a check has shown that their store is back. */
+const SLOWEST_MS = 300_000;
 /** For checks by the operator itself. */
-export const ownPace: CheckPace = { working: 300_000, first: 1_000, slowest: 1_200_000, awaited: 120_000 };
+export const ownPace: CheckPace = { working: 300_000, first: 1_000, awaited: 120_000 };
 /** For checks by a Job, each of which needs a pod. */
-export const jobPace: CheckPace = { working: 21_600_000, first: 60_000, slowest: 3_600_000, awaited: 600_000 };
+export const jobPace: CheckPace = { working: 21_600_000, first: 60_000, awaited: SLOWEST_MS };
 
-/** When to check again. `failures`: how many checks in a row found the store faulty, this one included. */
+/** How many checks in a row have left the store not ready, this one included. */
+export const countFailures = (finding: StoreFinding, before = 0): number =>
+  finding.kind === 'ready' && finding.trial?.fault !== 'Saves' ? 0 : before + 1;
+
 export function nextLookMs(pace: CheckPace, failures: number, awaited: boolean): number {
   if (failures === 0) return pace.working;
-  return backoffMs(pace.first, awaited ? pace.awaited : pace.slowest, failures - 1);
+  return backoffMs(pace.first, awaited ? pace.awaited : SLOWEST_MS, failures - 1);
 }
 
 /** If the next check is at least this far away, the message says when it is. */

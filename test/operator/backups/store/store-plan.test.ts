@@ -4,6 +4,7 @@ import { findCondition } from '../../../../src/api/conditions.ts';
 import { checkName, needsTrial } from '../../../../src/operator/backups/store/store-check.ts';
 import {
   hasReachedPlace,
+  countFailures,
   jobPace,
   nextLookMs,
   ownPace,
@@ -77,12 +78,13 @@ describe('a RaftSnapshotStore', () => {
     expect(plan({ kind: 'checking', message: 'a Job looks' }).map(({ kind }) => kind)).toEqual(['status']);
   });
 
-  test('that works is checked at intervals, one that does not less and less often, but sooner when it is needed', () => {
+  test('that works is checked at intervals, one that does not at least every five minutes, and sooner when it is needed', () => {
     const looks = (awaited: boolean, pace = ownPace) =>
       [0, 1, 2, 3, 4, 9, 12, 99].map((failures) => nextLookMs(pace, failures, awaited) / 1000);
-    expect(looks(false)).toEqual([300, 1, 2, 4, 8, 256, 1200, 1200]);
+    expect(looks(false)).toEqual([300, 1, 2, 4, 8, 256, 300, 300]);
     expect(looks(true)).toEqual([300, 1, 2, 4, 8, 120, 120, 120]);
-    expect(looks(false, jobPace)).toEqual([21_600, 60, 120, 240, 480, 3600, 3600, 3600]);
+    for (const awaited of [false, true])
+      expect(looks(awaited, jobPace)).toEqual([21_600, 60, 120, 240, 300, 300, 300, 300]);
   });
 
   test('shows the time of the next check if the wait is long', () => {
@@ -102,6 +104,10 @@ describe('the trial of a store', () => {
   const passed = { id: '1', lists: true, ranges: true, writeOnce: true };
   const failed = { id: '1', fault: 'Saves', message: 'odd answer' } as const;
   const untried = storeOf('s', null);
+
+  test('counts as a failed check while it keeps the store from being ready', () => {
+    expect([failed, passed, undefined].map((trial) => countFailures({ ...ready, trial }, 2))).toEqual([3, 0, 0]);
+  });
 
   test('makes it not ready until another one passes, and holds up no snapshot or restore', () => {
     const store = { ...untried, status: statusOf({ ...ready, trial: failed }) };
