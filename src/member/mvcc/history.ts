@@ -94,6 +94,12 @@ export function survives(change: Change, revision: number): boolean {
   return change.version !== 0 || change.modRevision === revision;
 }
 
+/**
+ * A deletion whose key has no earlier version left. Only watchers can see it, so its key needs no index. It does not
+ * count for the quota: only a later write lets a compaction remove it, and a full cluster refuses that write.
+ */
+export const isBare = (change: Change): boolean => change.version === 0 && change.previous === undefined;
+
 interface Segment {
   readonly changes: Change[];
   /** Sum of `weigh` over `changes`. */
@@ -143,13 +149,12 @@ export class History {
   readonly #segments: Segment[] = [{ changes: [], bytes: 0 }];
   #count = 0;
   #bytes = 0;
+  #bareBytes = 0;
   #sweepAt = 0;
   #sweepRevision = -1;
   #sweeping = false;
 
-  /**
-   * `weigh` gives a change's size in a snapshot. `forget` is called for a key when a sweep has removed its last change.
-   */
+  /** `weigh` gives a change's size in a snapshot. `forget` is called for a key that no read can find any more. */
   constructor(weigh: (change: Change) => number, forget: (entry: KeyEntry) => void, slabs: ValueSlabs) {
     this.#weigh = weigh;
     this.#forget = forget;
@@ -161,7 +166,7 @@ export class History {
   }
 
   get bytes(): number {
-    return this.#bytes;
+    return this.#bytes - this.#bareBytes;
   }
 
   append(change: Change): void {
@@ -174,6 +179,7 @@ export class History {
     segment.changes.push(change);
     segment.bytes += bytes;
     this.#bytes += bytes;
+    if (isBare(change)) this.#bareBytes += bytes;
     this.#count++;
   }
 
@@ -232,8 +238,11 @@ export class History {
         bytes += this.#weigh(change);
       } else {
         this.#slabs.release(change.slab, change.size);
-        if (change.next !== undefined) change.next.previous = undefined;
-        else this.#forget(change.entry);
+        const { entry, next } = change;
+        if (isBare(change)) this.#bareBytes -= this.#weigh(change);
+        if (next !== undefined) next.previous = undefined;
+        if (next !== undefined && isBare(next)) this.#bareBytes += this.#weigh(next);
+        if (isBare(entry.latest)) this.#forget(entry);
       }
     }
     this.#count -= segment.changes.length - kept.length;

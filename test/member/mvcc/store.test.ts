@@ -339,6 +339,29 @@ describe('revisions', () => {
 });
 
 describe('compaction', () => {
+  test.each([8, 1_000])('at a deletion makes room, and still shows it to watchers: names of %i bytes', async (size) => {
+    const store = new MvccStore();
+    const keyAt = (at: number) => `${at}`.padStart(size, '0');
+    for (let at = 0; at < 5_000; at++) store.put(put(keyAt(at), ''));
+    const full = store.heapBytes;
+    const { revision } = store.deleteRange(del(all));
+    store.compact(revision);
+    const hash = hashOf(store);
+    while (store.sweep());
+    const { store: again } = await restoreStore(store.snapshot({ index: 1, term: 1, attachment: null }).slices());
+    for (const one of [store, again]) {
+      expect(one.heapBytes).toBeLessThan(full / 2);
+      expect([one.sizeBytes, one.revision, hashOf(one)]).toEqual([0, revision, hash]);
+      one.put(put(keyAt(7), 'back'));
+      expect(one.history.since(revision, 9_999, 9_999).changes).toHaveLength(5_001);
+      one.compact(revision + 1);
+      while (one.sweep());
+      expect(one.range(range(all)).records.map(plain)).toMatchObject([{ key: keyAt(7), value: 'back', version: 1 }]);
+      expect([one.versions, one.heapBytes]).toEqual([1, full / 5_000]);
+      expect(one.sizeBytes).toBeGreaterThan(size);
+    }
+  });
+
   test('frees memory in bounded steps, and keeps every state from its revision on', () => {
     const store = new MvccStore();
     for (let i = 0; i < 30_000; i++) store.put(put(`k${i % 100}`, `value ${i}`));

@@ -4,6 +4,7 @@
  */
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { putOp } from '../../../src/etcd/requests.ts';
 import { configMaps } from '../../../src/kube/kinds.ts';
 import { decodeRecord, recordRefOf } from '../../../src/operator/resources/space/revision-record.ts';
 import { Reader } from '../../e2e/pages.ts';
@@ -143,5 +144,41 @@ test.concurrent.each([
       await reader.type(`${command} || true`);
     }
     await until('a write', () => write('after'), { everyMs: 1_000 });
+  }),
+);
+
+const smallHeap = { env: [{ name: 'NODE_OPTIONS', value: '--max-old-space-size=64' }] };
+
+test.concurrent.each([
+  ['Embedded', 'limit on versions', { podTemplate: smallHeap }, undefined],
+  ['Embedded', 'quota', {}, 16 << 20],
+  ['Etcd', 'quota', {}, 16 << 20],
+])('%s at its %s takes writes again after one request has deleted the keys', (type, limit, more, quotaBytes) =>
+  server.on(`deleted-${type.toLowerCase()}-${limit.slice(0, 5)}`, async (ground) => {
+    const engine = { type, quotaBytes };
+    await ground.create(kinds.cluster, 'c', { ...small, storage: { size: '8Gi' }, replicas: 1, engine, ...more });
+    await ground.condition(kinds.cluster, 'c', 'Ready', { status: 'True' });
+    const client = patientClient({ endpoints: [ground.node.endpoint('c-0')] });
+    // With long names and small values, a deletion is almost as large as its key was. etcd goes on counting it.
+    const value = Buffer.alloc(type === 'Etcd' ? 20 : 0);
+    const keyAt = (at: number) => Buffer.from(`/many/${at}`.padEnd(200, '.'));
+    const fill = async () => {
+      for (let first = 0; first < 200_000; first += 128) {
+        await client.txn({ success: Array.from({ length: 128 }, (_, at) => putOp({ key: keyAt(first + at), value })) });
+        if (type === 'Etcd') await client.hashKv();
+      }
+    };
+    try {
+      await client.put({ key, value: Buffer.from('stays') });
+      await expect(fill()).rejects.toMatchObject({ code: 'ETCD_NO_SPACE' });
+      const { header } = await client.deleteRange({ key: Buffer.from('/many/'), rangeEnd: Buffer.from('/many0') });
+      await untilSeen(ground, header!.revision);
+      ground.clock.aheadMs += 302_000;
+      await until('the alarm to end', async () => (await client.alarms()).alarms.length === 0, { withinMs: 90_000 });
+      expect((await client.put({ key: keyAt(0) })).header!.revision).toBe(header!.revision + 1);
+      expect(`${Buffer.from((await client.range({ key })).kvs[0]!.value)}`).toBe('stays');
+    } finally {
+      client.close();
+    }
   }),
 );

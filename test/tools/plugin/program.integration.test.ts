@@ -291,7 +291,7 @@ describe('changes', () => {
     const { stdout, stderr } = await usage();
     expect(stdout).toMatch(/^\/big\/ +████░{12} +512.0 KiB +1.5 MiB +1 +4$/m);
     expect(stdout).not.toContain('a-secret-value');
-    expect(stderr).toContain(`\n  kubectl raftsman compact orders -n ${here.namespace} --keep 1\n`);
+    expect(stderr).toContain(`\n  kubectl raftsman compact orders -n ${here.namespace} --keep 0\n`);
   });
 
   test('of an external etcd, lists objects by kind and name, and undelete lists the deleted ones', async () => {

@@ -26,6 +26,8 @@ export interface Usage {
   readonly oldestRevision: number;
   readonly revision: number;
   readonly total: Counts;
+  /** The history without the deletions of the last revision, which a compaction keeps. */
+  readonly freeableBytes: number;
   /** Whether the database has a Kubernetes, selected or not. */
   readonly hasKubernetes: boolean;
   /** Of the objects, if the keys have those of exactly one Kubernetes. */
@@ -50,7 +52,8 @@ export async function measureUsage(
   history: ChangeHistory,
   { revision = history.newest, prefix = '', signal }: UsageOptions = {},
 ): Promise<Usage> {
-  const { keys, etcdPrefixes } = await countKeys(history, revision, toBytes(prefix), signal);
+  const { keys, etcdPrefixes, keptBytes } = await countKeys(history, revision, toBytes(prefix), signal);
+  const total = addUp(keys);
   const selected = etcdPrefixes.filter((candidate) => keys.some(({ name }) => isBelowPrefix(candidate, name)));
   const parse = (key: string) => (selected.length === 1 ? parseObjectKey(selected[0]!, key) : undefined);
   const byResource = Map.groupBy(keys, ({ name }) => parse(name)?.resource ?? '');
@@ -61,7 +64,8 @@ export async function measureUsage(
   return {
     oldestRevision: history.oldest,
     revision,
-    total: addUp(keys),
+    total,
+    freeableBytes: total.historyBytes - keptBytes,
     hasKubernetes: etcdPrefixes.length > 0,
     kinds: breakDown(Array.from(byResource, ([resource, some]) => toShare(kindOfKey({ resource }), some))),
     namespaces: breakDown(Array.from(byNamespace, ([namespace, some]) => toShare(namespace, some))),
@@ -74,6 +78,7 @@ export async function measureUsage(
 async function countKeys(history: ChangeHistory, until: number, prefix: string, signal: AbortSignal | undefined) {
   const keys = new Map<string, Share>();
   const landmarks = new Set<string>();
+  let keptBytes = 0;
   const changes = history.changes((buffer, { keyAt, keyEnd, valueAt, valueEnd }, revision, isDeletion) => {
     if (revision > until) return;
     const name = buffer.toString('latin1', keyAt, keyEnd);
@@ -87,12 +92,13 @@ async function countKeys(history: ChangeHistory, until: number, prefix: string, 
       keys.set(name, key);
     }
     key.historyBytes += key.liveBytes + (isDeletion ? name.length : 0);
+    if (isDeletion && revision === until) keptBytes += name.length;
     key.liveBytes = isDeletion ? 0 : name.length + valueEnd - valueAt;
     key.keys = isDeletion ? 0 : 1;
     if (revision > history.oldest) key.writes++;
   });
   await runYielding(changes, signal);
-  return { keys: [...keys.values()], etcdPrefixes: findEtcdPrefixes(landmarks) };
+  return { keys: [...keys.values()], etcdPrefixes: findEtcdPrefixes(landmarks), keptBytes };
 }
 
 function breakDown(all: readonly Share[]): Breakdown {

@@ -15,7 +15,7 @@ type Row = readonly [label: string, counts: Counts];
 
 /** `isRebuilt`: the history has archived changes, which the members may have compacted. */
 export function formatUsage(usage: Usage, columns: number, isRebuilt: boolean): string[] {
-  const { total, revision, oldestRevision } = usage;
+  const { total, freeableBytes, revision, oldestRevision } = usage;
   if (measureBytes(total) === 0) return [`There is no such key at revision ${revision}.`];
   const groups = (
     [
@@ -46,13 +46,16 @@ export function formatUsage(usage: Usage, columns: number, isRebuilt: boolean): 
       `${describe(key).padStart(14)}  ${shorten(formatName(key), Math.max(20, columns - 16))}`;
     return keys.length === 0 ? [] : ['', head, ...keys.slice(0, MAX_KEY_ROWS).map(formatKey)];
   };
-  const percent = Math.round((100 * total.historyBytes) / measureBytes(total));
+  const percent = Math.round((100 * freeableBytes) / measureBytes(total));
   return [
     `█ Live     ${formatSize(total.liveBytes)} in ${counted(total.keys, 'key')}, at revision ${revision}`,
     `░ History  ${formatSize(total.historyBytes)}, after ${counted(total.writes, 'write')} since revision ${oldestRevision}`,
     isRebuilt
       ? 'The old revisions include archived changes, which the members may have compacted.'
-      : `A compaction of all old revisions would free ${formatSize(total.historyBytes)}, or ${percent} %.`,
+      : `A compaction of all old revisions would free ${formatSize(freeableBytes)}, or ${percent} %.`,
+    ...(freeableBytes < total.historyBytes
+      ? ['The names of the keys that were deleted last stay until a later write.']
+      : []),
     ...tables.flatMap(({ head, rows }) => [
       '',
       formatLine(head, '', 'LIVE', 'HISTORY', 'KEYS', 'WRITES'),

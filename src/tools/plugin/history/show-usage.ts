@@ -25,17 +25,15 @@ export async function showUsage(session: Session, { words: [name = ''], flags }:
   if (cluster && store === undefined && !flags.prefix) adviseFreeing(session, cluster, usage);
 }
 
-function adviseFreeing(session: Session, { metadata, status }: AnyCluster, { total, hasKubernetes }: Usage): void {
+function adviseFreeing(session: Session, { metadata, status }: AnyCluster, usage: Usage): void {
+  const { total, freeableBytes, hasKubernetes } = usage;
   const { screen } = session;
   const ref = session.ref(metadata.name);
   const { sizeBytes = 0 } = status ?? {};
   const stored = measureBytes(total) + RECORD_BYTES * (total.keys + total.writes);
   // kube-apiserver compacts by itself.
-  if (!hasKubernetes && total.historyBytes > Math.max(total.liveBytes, MIN_GAIN_BYTES))
-    screen.tell(
-      'Old revisions take most of it. To delete all but the last revision:',
-      pluginCommand('compact', ref, '--keep 1'),
-    );
+  if (!hasKubernetes && freeableBytes > Math.max(total.liveBytes, MIN_GAIN_BYTES))
+    screen.tell('Old revisions take most of it. To delete them:', pluginCommand('compact', ref, '--keep 0'));
   else if (sizeBytes > 2 * stored + MIN_GAIN_BYTES)
     screen.tell(
       `The largest member has ${formatSize(sizeBytes)}, much of it unused. To defragment, and keep all old revisions:`,

@@ -53,6 +53,19 @@ test.each([
     await ctl('defrag');
     expect((await measure('--endpoints', url)).total).toEqual({ ...before.total, historyBytes: 0, writes: 0 });
     expect((size - (await readSize())) / before.total.historyBytes).toBeCloseTo(1, 1);
+
+    // A compaction keeps the deletions of its own revision.
+    const names = (await ctl('get', '--prefix', '/shop/', '--keys-only')).replaceAll('\n', '');
+    await ctl('del', '--prefix', '/shop/');
+    const deleted = await measure('--endpoints', url);
+    await ctl('compact', '--physical', `${deleted.revision}`);
+    const left = await measure('--endpoints', url);
+    expect(left.total.historyBytes).toBe(Buffer.byteLength(names));
+    expect([deleted.freeableBytes, left.freeableBytes]).toEqual([
+      deleted.total.historyBytes - left.total.historyBytes,
+      0,
+    ]);
+    expect((await archive('usage', '--endpoints', url)).out).toContain('would free 0 bytes, or 0 %');
   } finally {
     client.close();
     await stop();
