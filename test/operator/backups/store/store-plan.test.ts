@@ -3,8 +3,8 @@ import { describe, expect, test } from '@jest/globals';
 import { findCondition } from '../../../../src/api/conditions.ts';
 import { checkName, needsTrial } from '../../../../src/operator/backups/store/store-check.ts';
 import {
-  hasReachedPlace,
   countFailures,
+  hasReachedPlace,
   jobPace,
   nextLookMs,
   ownPace,

@@ -8,6 +8,7 @@ import { text } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { parse } from 'yaml';
+import { newSigningKey } from '../../../../hack/kubernetes/certificates.ts';
 import { run } from '../../../../hack/kubernetes/command.ts';
 import { versions } from '../../../../hack/kubernetes/parts.ts';
 import { silent } from '../../../../hack/kubernetes/progress.ts';
@@ -15,10 +16,12 @@ import { unpackReady } from '../../../../hack/kubernetes/ready.ts';
 import { type Secret, secrets } from '../../../../src/kube/kinds.ts';
 import { certificatesOf, textAt } from '../../../../src/operator/tls/inspect-secret.ts';
 import { nodePackages, pythonPackages } from '../../../clients/packages.ts';
+import { pageOf } from '../../../e2e/pages.ts';
 import { newFolder } from '../../../setup/folder.ts';
 import { freePort } from '../../../setup/ports.ts';
 import { until } from '../../../setup/until.ts';
 import { type Ground, kinds, type Plane, plane } from '../../resources/plane.ts';
+import { use } from './application.ts';
 import { codeOf, standInService } from './manual-code.ts';
 
 let server: Plane;
@@ -127,6 +130,52 @@ test.concurrent.each([embedded, etcd])('$type: JSON needs a token, and the recip
       if (engine === embedded)
         expect(await askCoreDns(codeOf('CoreDNS', dns), env, 'www.example.org')).toEqual(['192.0.2.7']);
     } finally {
+      service.close();
+    }
+  }),
+);
+
+test.concurrent.each([embedded, etcd])('$type: kube-apiserver is denied nothing that its recipe needs', (engine) =>
+  server.on(`apiserver-${engine.type.toLowerCase()}`, async (ground) => {
+    await createCluster(ground, engine, { storage: { size: '1Gi' } });
+    const [{ prefix }] = parse(pageOf('docs/external/applications.md#kube-apiserver').split(/```\w*/)[1]!).spec.access;
+    const secret = await declare(ground, 'apiserver', prefix);
+    const [programs, folder, port] = [(await unpackReady(silent))!, newFolder(), await freePort()];
+    for (const [name, pem] of Object.entries(newSigningKey())) writeFileSync(join(folder, name), pem);
+    writeFileSync(join(folder, 'tokens'), 'token,admin,1,system:masters');
+    const service = await standInService(ground);
+    const flags = [
+      ...parse(codeOf('ApiServer', secret).replace('$(ENDPOINTS)', `https://localhost:${service.port}`)).args,
+      ...['--cert-dir=.', '--token-auth-file=tokens', '--bind-address=127.0.0.1', `--secure-port=${port}`],
+      ...['--advertise-address=127.0.0.1', '--endpoint-reconciler-type=none', '--service-account-issuer=test'],
+      ...['--service-account-key-file=publicKey', '--service-account-signing-key-file=key'],
+    ];
+    const child = spawn(join(programs, 'kube-apiserver'), flags, { cwd: folder, stdio: ['ignore', 'ignore', 'pipe'] });
+    let log = '';
+    child.stderr.on('data', (chunk) => {
+      log += chunk;
+    });
+    const access = [
+      `--server=https://127.0.0.1:${port}`,
+      '--token=token',
+      `--certificate-authority=${folder}/apiserver.crt`,
+    ];
+    const kubectl = (...words: string[]) =>
+      run(join(programs, 'kubectl'), [...access, ...words], { env: { HOME: folder } });
+    try {
+      await until('kube-apiserver', () => kubectl('get', '--raw=/readyz'), {
+        everyMs: 1_000,
+        seen: () => log.slice(-3_000),
+      });
+      await kubectl('create', 'configmap', 'fruit', '--from-literal=pears=3');
+      await expect(use(ground, secret, (one) => one.compact(2))).rejects.toThrow(/permission denied/);
+      await ground.create(kinds.compaction, 'all', { clusterName: 'c', keepRevisions: 0 });
+      await ground.condition(kinds.compaction, 'all', 'Complete', { status: 'True' });
+      await kubectl('patch', 'configmap', 'fruit', '--patch={"data":{"pears":"4"}}');
+      expect(await kubectl('get', 'configmaps', '--output=jsonpath={.items[*].data.pears}')).toBe('4');
+      expect(log.split('\n').filter((line) => line.includes('permission denied'))).toEqual([]);
+    } finally {
+      child.kill('SIGKILL');
       service.close();
     }
   }),

@@ -15,6 +15,7 @@ const recipes = {
   NodeWatch: ['docs/run/clients.md', 'does not sign in again:\n\n```js\n'],
   CoreDNS: ['examples/values/coredns-values.yaml', '# coredns-values.yaml\n'],
   Patroni: ['docs/external/applications.md#patroni', '# container.yaml\n'],
+  ApiServer: ['docs/external/applications.md#kube-apiserver', '# apiserver.yaml\n'],
 } as const;
 
 /** The code from the manual, with a folder in place of the mounted Secret. */
