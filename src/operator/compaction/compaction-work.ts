@@ -95,6 +95,8 @@ const WAIT_FOR_HISTORY_MS = 60_000;
 /** After this long, a gap in the archived changes is the lesser harm: the history would fill the cluster. */
 const WAIT_FOR_CHANGES_MS = 3_600_000;
 const LOOK_AGAIN_MS = 1_000;
+/** Writes that were under way when the alarm came leave a file below this share of its quota. */
+const AFTER_DELETIONS = 1.1;
 /** An urgent run waits no longer for a member, since the history cannot be compacted again until the run has ended. */
 const MAX_URGENT_WAIT_MS = 10_000;
 /** Begins the message of a member that an urgent run has skipped for that reason. */
@@ -111,7 +113,7 @@ export function nextWork(input: WorkInput): CompactionWork {
   }
   const alarms = noSpaceAlarms(live);
   if (spec.disarm && alarms.length > 0 && status.disarmed === undefined) {
-    const why = nearQuota(live, input.quota) ?? (isUrgent(spec) ? undefined : findReasonToWait(live));
+    const why = nearQuota(input) ?? (isUrgent(spec) ? undefined : findReasonToWait(live));
     if (why === undefined) return { kind: 'disarm', alarms };
     return { kind: 'done', remarks: [`the alarm NoSpace stays active: ${why}`] };
   }
@@ -132,13 +134,16 @@ export function weighsFreeSpace({ spec, status }: Pick<RaftCompaction, 'spec' | 
   return !status?.members?.some(({ result }) => result !== undefined);
 }
 
-function nearQuota({ present }: LiveView, { bytes, bounds, raise }: Quota): string | undefined {
-  for (const { name, status } of present) {
+function nearQuota({ live, quota: { bytes, bounds, raise }, status: run }: WorkInput): string | undefined {
+  for (const { name, status } of live.present) {
     if (status.room?.isDiskFull) return describeFullVolumes([name]);
     if (isHeapFull(status))
       return `${name} uses more than ${DISARM_BELOW_PERCENT} % of its limit on versions: delete keys, keep fewer old revisions, or raise ${MORE_HEAP}`;
     const quota = status.quotaBytes ?? bytes;
     if (quota < 0 || status[bounds] <= (quota / 100) * DISARM_BELOW_PERCENT) continue;
+    // Only deletions take a file far beyond its quota. etcd keeps the last ones until a write, which the alarm refuses.
+    const { sizeBytesBefore = 0 } = run.members?.find((member) => member.name === name) ?? {};
+    if (status.sizeBytes < quota && sizeBytesBefore > quota * AFTER_DELETIONS && bounds === 'sizeBytes') continue;
     const cure = `delete keys, keep fewer old revisions, defragment, or ${raise}`;
     return `${name} uses ${formatSize(status[bounds])}, more than ${DISARM_BELOW_PERCENT} % of its quota: ${cure}`;
   }

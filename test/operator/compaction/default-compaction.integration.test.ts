@@ -160,7 +160,7 @@ test.concurrent.each([
     await ground.condition(kinds.cluster, 'c', 'Ready', { status: 'True' });
     const client = patientClient({ endpoints: [ground.node.endpoint('c-0')] });
     // With long names and small values, a deletion is almost as large as its key was. etcd goes on counting it.
-    const value = Buffer.alloc(type === 'Etcd' ? 20 : 0);
+    const value = Buffer.alloc(type === 'Etcd' ? 10 : 0);
     const keyAt = (at: number) => Buffer.from(`/many/${at}`.padEnd(200, '.'));
     const fill = async () => {
       for (let first = 0; first < 200_000; first += 128) {
@@ -174,7 +174,7 @@ test.concurrent.each([
       const { header } = await client.deleteRange({ key: Buffer.from('/many/'), rangeEnd: Buffer.from('/many0') });
       await untilSeen(ground, header!.revision);
       ground.clock.aheadMs += 302_000;
-      await until('the alarm to end', async () => (await client.alarms()).alarms.length === 0, { withinMs: 90_000 });
+      await until('the alarm to end', async () => (await client.alarms()).alarms.length === 0);
       expect((await client.put({ key: keyAt(0) })).header!.revision).toBe(header!.revision + 1);
       expect(`${Buffer.from((await client.range({ key })).kvs[0]!.value)}`).toBe('stays');
     } finally {
