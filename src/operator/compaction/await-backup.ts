@@ -22,25 +22,35 @@ export function findAwaitedPolicy(run: Live<RaftCompaction>, seen: BackupsSeen, 
   const mayWait = spec.urgentBecause !== undefined && status?.compactedAt === undefined;
   if (!mayWait || seen.archiving.length > 0 || isPressed(seen)) return undefined;
   const target = findTarget(spec, seen, now);
-  // One try is enough, whatever becomes of it.
+  // One try is enough, whatever becomes of it. Until it has begun, the run's lock would hold it up.
   const isEnough = (snapshot: Live<RaftSnapshot>) =>
-    snapshot.metadata.creationTimestamp >= metadata.creationTimestamp ||
+    (snapshot.status?.startTime ?? snapshot.status?.completionTime ?? '') >= metadata.creationTimestamp ||
     (usesWithKey(snapshot).restores &&
       snapshot.status?.clusterId === seen.cluster.status?.clusterId &&
       (snapshot.status?.revision ?? 0) >= target);
   const originals = seen.snapshots.filter((snapshot) => snapshot.spec.copyOf === undefined);
-  return target <= 1 || originals.some(isEnough) ? undefined : chooseSaver(seen.policies, now)?.metadata.name;
+  if (target <= 1 || originals.some(isEnough)) return undefined;
+  return chooseSaver(seen.policies, now, metadata.creationTimestamp)?.metadata.name;
 }
 
-/** Undefined while no policy has a ready store, and during the pause between two such snapshots. */
-export function chooseSaver(policies: readonly RaftSnapshotPolicy[], now: Date): RaftSnapshotPolicy | undefined {
+/**
+ * Undefined while no policy has a ready store, and during the pause between two such snapshots. A pause that began at
+ * `since` or later does not count: it follows the very snapshot that is awaited, which the cache may not show yet.
+ */
+export function chooseSaver(
+  policies: readonly RaftSnapshotPolicy[],
+  now: Date,
+  since?: string,
+): RaftSnapshotPolicy | undefined {
   const [policy] = policies
     .filter(
       ({ metadata, spec, status }) =>
         isTrue(status?.conditions, 'Ready') && !spec.suspend && !metadata.deletionTimestamp,
     )
     .sort((a, b) => a.metadata.name.localeCompare(b.metadata.name));
-  return continueSeries(policy?.status?.snapshotsNearQuota, [], now).notBefore > now ? undefined : policy;
+  const series = policy?.status?.snapshotsNearQuota;
+  const isOwn = series && since && series.lastTime >= since;
+  return !isOwn && continueSeries(series, [], now).notBefore > now ? undefined : policy;
 }
 
 export const awaitsBackup = ({ status }: RaftCompaction): boolean =>

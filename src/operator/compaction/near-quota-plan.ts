@@ -17,6 +17,7 @@ import { identityOf } from '../resources/names.ts';
 import { MORE_HEAP } from '../resources/pods/sizing.ts';
 import type { QuotaRule } from '../resources/space/quota-guard.ts';
 import {
+  DISARM_BELOW_PERCENT,
   describeFullVolumes,
   findFullest,
   findQuota,
@@ -160,7 +161,7 @@ function planNextRun(guard: Guard, observed: SpaceObserved, shortage: Shortage, 
     runs: (tried?.runs ?? 0) + 1,
     lastRunTime: timestamp(now),
     situation: hashSituation(isFull(answers) || tried?.situation === hashSituation(true)),
-    removable: hashRemovable(observed, now),
+    removable: hashRemovable(observed, fullest, now),
   };
   // The policy's status may not tell of the last run yet.
   const successes = [
@@ -180,8 +181,9 @@ function planNextRun(guard: Guard, observed: SpaceObserved, shortage: Shortage, 
 
 function isPaused(tried: TriedNearQuota, last: RaftCompaction | undefined, answers: Answers, now: Date): boolean {
   const pauseMs = backoffMs(FIRST_PAUSE_MS, isFull(answers) ? MAX_PAUSE_WHEN_FULL_MS : MAX_PAUSE_MS, tried.runs - 1);
-  const { startTime = '', completionTime = '' } = (isFull(answers) && last?.status) || {};
-  const tookMs = Date.parse(completionTime) - Date.parse(startTime);
+  // Until it has compacted, a run stops no member. It may have waited an hour for a backup.
+  const { startTime = '', compactedAt = startTime, completionTime = '' } = (isFull(answers) && last?.status) || {};
+  const tookMs = Date.parse(completionTime) - Date.parse(compactedAt);
   return msSince(tried.lastRunTime, now) < pauseMs || msSince(completionTime, now) < tookMs;
 }
 
@@ -279,8 +281,8 @@ export function findTarget(
   return known?.kind === 'known' ? known.sample.revision : 0;
 }
 
-/** While this stays the same, another run would free nothing. */
-function hashRemovable(observed: SpaceObserved, now: Date): string {
+/** While this stays the same, another run would free nothing, and end no alarm. */
+function hashRemovable(observed: SpaceObserved, fullest: MemberSpace | undefined, now: Date): string {
   const { cluster, answers, archiving, rule } = observed;
   const target = findTarget(rule, observed, now);
   const archived = findSlowest(isPressed(observed) ? [] : archiving, cluster.status?.clusterId)?.archived ?? target;
@@ -297,6 +299,7 @@ function hashRemovable(observed: SpaceObserved, now: Date): string {
       newestRevision(answers),
       Math.floor(free / MIN_FREE_PERCENT),
       Math.max(target, findCompacted(answers)),
+      rule.disarm && isFull(answers) && fullest && percentOf(fullest) <= DISARM_BELOW_PERCENT,
     ],
   ]);
 }

@@ -52,7 +52,7 @@ async function look(
   const compaction = withDefaults(raftCompaction, {
     apiVersion,
     kind: raftCompaction.kind,
-    metadata: meta('x'),
+    metadata: meta('x', { creationTimestamp: timestamp(now) }),
     spec: { clusterName: 'c', ...work },
   }) as Parameters<typeof observeCompaction>[4];
   const { signal } = new AbortController();
@@ -92,6 +92,7 @@ const taken = (revision: number, clusterId = formedStatus.clusterId) => {
   const status = { conditions, completionTime: ago(9e5), key: 'a.snap', revision, clusterId };
   return snapshotOf('n', {}, status, { creationTimestamp: ago(9e5) });
 };
+const ordered = snapshotOf('n', {}, {}, { creationTimestamp: ago(0) });
 const series = (first: number, last: number) => ({
   snapshotsNearQuota: { firstTime: ago(first), lastTime: ago(last) },
 });
@@ -101,6 +102,9 @@ test.each<[string, { policy?: Live; snapshot?: Live; polled?: object; work?: obj
   ['only one of other data has them', { snapshot: taken(500, 'other') }, 'p'],
   ['a snapshot has them', { snapshot: taken(90) }, undefined],
   ['one was tried for this run', { snapshot: snapshotOf('n', {}, { completionTime: ago(0) }) }, undefined],
+  ['its own is not in the cache, although the pause has begun', { policy: saver({}, series(0, 0)) }, 'p'],
+  ['its own has not begun, although the pause has', { policy: saver({}, series(0, 0)), snapshot: ordered }, 'p'],
+  ['its own cannot begin, since the store is not ready', { policy: policyOf(), snapshot: ordered }, undefined],
   ['changes are archived', { policy: saver({ changes: {} }) }, undefined],
   ['the store is not ready', { policy: policyOf() }, undefined],
   ['the policy is suspended', { policy: saver({ suspend: true }) }, undefined],

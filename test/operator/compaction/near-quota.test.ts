@@ -272,6 +272,20 @@ test('a full etcd with the flag loses no revision, and gets another run once its
   expect(story.pass(10, using(99, { ...full, compactRevision: 90 })).runs).toHaveLength(2);
 });
 
+test('a full embedded cluster gets another run once a client has compacted it', () => {
+  const story = Object.assign(new Story(), { cluster: clusterOf('c', { engine: { type: 'Embedded' } }, formedStatus) });
+  expect(story.pass(600, using(99, full)).pass(600, using(91, full)).runs).toHaveLength(1);
+  expect(story.pass(10, using(90, full)).runs).toHaveLength(2);
+});
+
+test('under the alarm, the time that the last run has waited for its backup prolongs no pause', () => {
+  const story = new Story().pass(60, using(99, full));
+  const { status } = story.runs[0]!;
+  const startTime = timestamp(new Date(Date.parse(status!.completionTime!) - 3_000_000));
+  Object.assign(status!, { startTime, compactedAt: status!.completionTime });
+  expect(story.pass(10, using(99, { ...full, revision: 101 })).runs).toHaveLength(2);
+});
+
 test('under the alarm, new history waits for 30 seconds, or as long as the last run took', () => {
   const story = new Story();
   let revision = 100;
