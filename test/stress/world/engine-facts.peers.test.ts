@@ -19,7 +19,7 @@ import { Ground } from './ground.ts';
 import { Machine } from './kubernetes/machine.ts';
 import { MemberLink, openModelEngine } from './members/engine.ts';
 import { MemberData } from './members/member-data.ts';
-import { Members } from './members/members.ts';
+import { Members, RETENTION_FLAG } from './members/members.ts';
 import { Life, SECOND } from './time.ts';
 
 const QUOTA_BYTES = 1 << 20;
@@ -56,6 +56,8 @@ const idAt = async ({ engine, all }: Cluster, at: number) => (await engine.statu
 const alarmsOf = async ({ engine, all }: Cluster) => (await engine.status(all[0])).alarms.map(({ type }) => type);
 const learners = async ({ engine, all }: Cluster) => (await engine.members(all)).filter(({ isLearner }) => isLearner);
 const learner = (port: number) => ({ peerUrls: [`http://127.0.0.1:${port}`], learner: true });
+const compactRevisionOf = async ({ engine, all }: Cluster) =>
+  engine.readCompactRevision?.(all[0], new AbortController().signal, 5 * SECOND);
 const briefly = { timeoutMs: 2 * SECOND };
 
 const facts: readonly Fact[] = [
@@ -88,6 +90,12 @@ const facts: readonly Fact[] = [
       await outcomeOf(engine.compact(all, 3)),
     ],
     answer: ['ENGINE_REVISION_UNAVAILABLE', 'done', 'done', ...Array(3).fill('ENGINE_REVISION_UNAVAILABLE')],
+  },
+  {
+    title: 'only etcd tells up to which revision it is compacted',
+    ask: compactRevisionOf,
+    answer: 3,
+    embedded: undefined,
   },
   {
     title: 'only the leader hands over',
@@ -212,16 +220,31 @@ const facts: readonly Fact[] = [
   },
 ];
 
+/** With `auto-compaction-retention`. */
+const factsOfFlag: readonly Fact[] = [
+  { title: 'new members are ready', ask: ({ isReady }) => isReady(), answer: true },
+  {
+    title: 'a full etcd compacts by itself up to its last revision, and stays full',
+    act: async ({ write }) => [await write(1), await write(1), await write(QUOTA_BYTES)],
+    ask: async (cluster) => [await compactRevisionOf(cluster), await alarmsOf(cluster), await cluster.write(1)],
+    answer: [3, ['NoSpace'], false],
+  },
+];
+
 const answerOf = (fact: Fact, type: EngineType) =>
   type === 'Embedded' && 'embedded' in fact ? fact.embedded : fact.answer;
 
-function modelled(type: EngineType, ground: Ground): Cluster {
+type Flags = Readonly<Record<string, string>>;
+
+function modelled(type: EngineType, ground: Ground, flags: Flags): Cluster {
   const members = new Members(ground);
   const [life, machine] = [new Life(ground.time), new Machine('one', 0)];
   const names = ['m-0', 'm-1', 'm-2'] as const;
   const initialCluster = names.map((name) => `${name}=http://${name}.peers:2380`).join(',');
   const data = names.map((name) => MemberData.begin(type, { name, token: '', initialCluster }));
-  const args = [`--quota-backend-bytes=${QUOTA_BYTES}`];
+  const args = Object.entries({ 'quota-backend-bytes': QUOTA_BYTES, ...flags }).map(
+    ([name, value]) => `--${name}=${value}`,
+  );
   const start = async (at: number) => void members.serve({ pod: names[at]!, ip: names[at]!, machine, args }, data[at]!);
   for (const at of names.keys()) void start(at);
   let writes = 0;
@@ -238,8 +261,8 @@ function modelled(type: EngineType, ground: Ground): Cluster {
 
 type Real = Omit<Cluster, 'write' | 'addRole'> & { close(): Promise<void> };
 
-async function etcds(): Promise<Real> {
-  const pods = await Pods.of({ engine: { etcd: quickElections, quotaBytes: QUOTA_BYTES } });
+async function etcds(flags: Flags): Promise<Real> {
+  const pods = await Pods.of({ engine: { etcd: quickElections, quotaBytes: QUOTA_BYTES, flags } });
   await pods.form(3);
   return {
     engine: pods.engine,
@@ -270,16 +293,17 @@ async function ours(): Promise<Real> {
 }
 
 describe.each([
-  ['Etcd', etcds],
-  ['Embedded', ours],
-] as const)('members of the engine %s', (type, begin) => {
+  ['Etcd', {}, etcds, facts],
+  ['Etcd', { [RETENTION_FLAG]: '1s' }, etcds, factsOfFlag],
+  ['Embedded', {}, ours, facts],
+] as const)('members of the engine %s with the flags %j', (type, flags, begin, rows) => {
   describe('in the model', () => {
     const ground = new Ground(1);
-    const cluster = modelled(type, ground);
+    const cluster = modelled(type, ground, flags);
 
-    test.each(facts)('$title', async (fact) => {
+    test.each(rows)('$title', async (fact) => {
       await ground.time.runUntil(fact.act?.(cluster) ?? Promise.resolve());
-      await ground.time.run(SECOND);
+      await ground.time.run(3 * SECOND);
       expect(await ground.time.runUntil(fact.ask(cluster))).toEqual(answerOf(fact, type));
     });
   });
@@ -289,7 +313,7 @@ describe.each([
     let client: EtcdClient;
     let cluster: Cluster;
     beforeAll(async () => {
-      real = await begin();
+      real = await begin(flags);
       client = patientClient({ endpoints: [real.all[0].url] });
       let count = 0;
       const isDone = async (call: Promise<unknown>) => (await outcomeOf(call)) === 'done';
@@ -304,7 +328,7 @@ describe.each([
       await real?.close();
     });
 
-    test.each(facts)('$title', async (fact) => {
+    test.each(rows)('$title', async (fact) => {
       await until('what the row does', async () => [await fact.act?.(cluster)]);
       let last: unknown;
       const isAnswered = async () => {

@@ -1,6 +1,6 @@
 /** More fixed seeds, also with deeds that the usual runs draw rarely or never. */
 import { describe, expect, test } from '@jest/globals';
-import { expectNoFailures, runSeeds } from './process.ts';
+import { expectNoFailures, runList, runSeeds } from './process.ts';
 
 describe('the operator in a simulated Kubernetes', () => {
   test.each([11, 41, 71])('keeps its promises among users and faults: 30 seeds from %i on', async (first) => {
@@ -17,6 +17,17 @@ describe('the operator in a simulated Kubernetes', () => {
     const reports = await runSeeds(1, 10, '--also', 'applyAgain');
     expectNoFailures(reports);
     expect(reports.filter(({ reached }) => reached.includes('RaftCluster AutoRestored')).length).toBeGreaterThan(5);
+  });
+
+  test('makes room after bursts, beside the flag, policies that only defragment, and silent stores', async () => {
+    const reports = await runList(
+      [2, 5, 9, 11, 14, 32, 46],
+      '--only',
+      'burst,burst,addKeys,compactAsClient,silenceStore',
+    );
+    expectNoFailures(reports);
+    const states = ['RaftCluster Full', 'RaftCompaction WaitingForBackup', 'RaftCompaction SavedFirst'];
+    expect(reports.flatMap(({ reached }) => reached)).toEqual(expect.arrayContaining(states));
   });
 
   test('gives up no restore for a slow kubelet', async () => {

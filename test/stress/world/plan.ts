@@ -1,5 +1,6 @@
 /** The plan of a run: a cluster, and deeds and faults with the times between them. It follows from the seed alone. */
 import { Chance } from '../soak/random.ts';
+import { burstDeeds, drawBursts } from './bursts.ts';
 import { comeBack } from './come-back.ts';
 import {
   applyAgain,
@@ -24,6 +25,7 @@ export const deeds = {
   ...putBackDeeds,
   ...changesDeeds,
   ...quotaDeeds,
+  ...burstDeeds,
   ...diskDeeds,
   ...clientDeeds,
   ...userDeeds,
@@ -98,8 +100,12 @@ export function planOf(seed: number, { only, also = [], without = [], engine }: 
   const delays: DeedName[] = seed % 20 === 13 ? ['slowKubelet'] : seed % 20 === 1 ? ['leaveRestore'] : [];
   // And one in forty.
   const latePolicy: DeedName[] = seed % 40 === 23 ? ['applyPolicyLate', 'applyPolicyLate', 'snapshot'] : [];
+  // And another one in forty. These have no other deeds, since a fault would excuse each long outage.
+  const bursts =
+    seed % 40 === 35 && also.length === 0 ? (['burst', ...Object.keys(burstDeeds)] as DeedName[]) : undefined;
   const kinds = (
-    only ?? [
+    only ??
+    bursts ?? [
       restore,
       theme,
       ...some,
@@ -117,22 +123,26 @@ export function planOf(seed: number, { only, also = [], without = [], engine }: 
   ).filter((name) => !without.includes(name));
   const drawn = chance.pick(['Etcd', 'Embedded'] as const);
   const isFilled = kinds.includes('rewriteKeys');
+  const hasBursts = kinds.every((name) => name in burstDeeds);
   const hasClients = kinds.some((name) => name in clientDeeds || name in userDeeds);
   const setting: Setting = {
     engine: engine ?? drawn,
     size: chance.pick([1, 3, 3, 3, 5]),
     hasTls: happens(kinds.includes('addRoles') || kinds.includes('enableUsers') ? 0.8 : 0) || hasClients,
-    hasSmallQuota: happens(kinds.includes('writeMuch') ? 0.7 : 0) || isFilled,
+    hasSmallQuota: happens(kinds.includes('writeMuch') ? 0.7 : 0) || isFilled || hasBursts,
     hasWindow: happens(kinds.includes('updateOperator') ? 0.7 : 0),
     hasChanges: kinds.some((name) => name in changesDeeds || name === 'applyPolicyLate'),
     ...(isFilled && { quotaPolicy: kinds.length === 1 ? 'Alone' : 'AmongOthers' }),
+    ...(hasBursts && { bursts: drawBursts(chance, engine ?? drawn) }),
     ...(kinds.includes('applyAgain') && { autoRestore: happens(0.75) ? 'Automatic' : 'Confirm' }),
     ...(hasClients && { hasClients }),
   };
+  // So that some revisions are older than what is kept when the next burst comes.
+  const pace = hasBursts ? 4 : 1;
   const steps = Array.from({ length: 4 + chance.below(10) }, (_, at) => ({
     deed: chance.pick(at === 0 && also.length > 0 ? also : kinds),
     seed: chance.below(2 ** 32),
-    waitMs: chance.below(chance.pick([3 * SECOND, 10 * SECOND, 10 * SECOND, MINUTE, 3 * MINUTE])),
+    waitMs: chance.below(chance.pick([3 * SECOND, 10 * SECOND, 10 * SECOND, MINUTE, 3 * MINUTE])) * pace,
     isAimed: happens(0.35),
   }));
   return { seed, setting, steps, lastMs: chance.below(chance.pick([20 * SECOND, 3 * MINUTE])) };

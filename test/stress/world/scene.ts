@@ -4,6 +4,7 @@ import type { EngineType } from '../../../src/api/engine.ts';
 import { raftCluster, raftSnapshotPolicy, raftSnapshotStore } from '../../../src/api/kinds.ts';
 import type { ResourceType } from '../../../src/kube/objects.ts';
 import { Acknowledged } from './checks/acknowledged.ts';
+import { addBurstPolicies, checkBursts } from './checks/bursts.ts';
 import { ChangesCheck, POLICY_NAME } from './checks/changes.ts';
 import { ComeBacks } from './checks/come-backs.ts';
 import { checkFirstStarts } from './checks/first-start.ts';
@@ -16,9 +17,22 @@ import { checkPutBacks } from './checks/put-backs.ts';
 import { checkLastingCredentials, checkOpenWatches, checkRaftClients } from './checks/raft-clients.ts';
 import { Clients } from './clients.ts';
 import type { Saved } from './come-back.ts';
+import { RETENTION_FLAG } from './members/members.ts';
 import { narrate } from './narrate.ts';
 import { SECOND } from './time.ts';
 import { CLUSTER, STORE, TENANT, World } from './world.ts';
+
+/** What a cluster has whose clients write in bursts. */
+export interface Bursts {
+  /** Its members compact by themselves. 0: they do not. */
+  readonly retentionSeconds: number;
+  /** A policy defragments it, and has these other fields. */
+  readonly policy?:
+    | { readonly keepRevisions?: number; readonly nearQuota?: { readonly keepSeconds: number } }
+    | undefined;
+  /** A policy takes snapshots, and archives no changes. */
+  readonly hasSnapshots: boolean;
+}
 
 /** The cluster with which a run begins. */
 export interface Setting {
@@ -34,6 +48,8 @@ export interface Setting {
   readonly hasChanges: boolean;
   /** A policy compacts it near its quota. Alone: only `rewriteKeys` happens. */
   readonly quotaPolicy?: 'Alone' | 'AmongOthers';
+  /** Only `burstDeeds` happen. */
+  readonly bursts?: Bursts;
   /** The mode of its `spec.autoRestore`. */
   readonly autoRestore?: 'Automatic' | 'Confirm';
   /** Applications have RaftClients, also in another namespace. */
@@ -91,6 +107,10 @@ export class Scene {
       // A restore may fail because its moment is compacted.
       this.orders.hasFault = true;
     }
+    if (setting.bursts) {
+      addBurstPolicies(world, setting.bursts);
+      checkBursts(world, setting.bursts);
+    }
     if (!setting.hasChanges) return;
     this.changes = new ChangesCheck(world);
     const spec = { clusterName: CLUSTER, storeName: STORE, schedule: '0 0 29 2 *', changes: {} };
@@ -99,11 +119,13 @@ export class Scene {
 
   createCluster(): void {
     const { engine: type, size, hasTls, hasSmallQuota, hasWindow, autoRestore, hasClients, users } = this.setting;
+    const { retentionSeconds = 0 } = this.setting.bursts ?? {};
     const spec = {
       replicas: size,
       engine: {
         type,
         ...(hasSmallQuota && { quotaBytes: SMALL_QUOTA_BYTES }),
+        ...(retentionSeconds > 0 && { flags: { [RETENTION_FLAG]: `${retentionSeconds}s` } }),
         ...(users && { [type.toLowerCase()]: { users } }),
       },
       tls: { mode: hasTls ? 'Managed' : 'Disabled' },

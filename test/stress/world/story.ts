@@ -26,6 +26,8 @@ export const failureKinds = {
   'two-operations': 'a record acted without the lock, or took it from another',
   'changes-unarchived': 'a policy asks for changes, and the operator does not see to them',
   'quota-unguarded': 'a policy watches the quota, and does too little or too much',
+  'stays-full': 'the data that must stay have fitted for two minutes, and writes are still refused',
+  'history-lost': 'a compaction near the quota deleted a revision that it had to keep, or to save first',
   'never-serves': 'the cluster does not take writes again',
   'lock-kept': 'the lock is never freed',
   'never-whole': 'a member that could run does not vote',

@@ -22,8 +22,9 @@ import type { StatefulSets } from './stateful-sets.ts';
 
 /**
  * `machine`: the one that the pod is bound to, for its volume. `owner`: the UID of the object that the Job belongs to.
+ * Undefined: it still waits, and is called again.
  */
-export type JobProgram = (command: Command, machine: Machine | undefined, owner: string) => Exit;
+export type JobProgram = (command: Command, machine: Machine | undefined, owner: string) => Exit | undefined;
 
 /** `follow` starts the program of a Job that never ends, and returns the address of its pod. */
 export function runJobs(
@@ -120,7 +121,9 @@ export function runJobs(
     const writesPlan = flagIn(spec.containers[0]!, 'acknowledge') !== undefined;
     await life.pass(ground.between(500, writesPlan ? 15_000 : 2500));
     const command = commandOf(api, name, spec.containers[0]!)!;
-    const { code: exitCode, message } = program(command, machine, owner);
+    let exit = program(command, machine, owner);
+    for (; !exit; exit = program(command, machine, owner)) await life.pass(5 * SECOND);
+    const { code: exitCode, message } = exit;
     if (writesPlan && exitCode === 0) await life.pass(10 * SECOND);
     const terminated = { exitCode, message, startedAt, finishedAt: time.stamp() };
     const containerStatuses = [{ name: JOB_CONTAINER, state: { terminated } }];

@@ -45,6 +45,8 @@ export class MemberLink {
   isCut = false;
   /** The share of answers that are lost after the member has acted. */
   lossRate = 0;
+  /** Called just before the operator compacts these data. */
+  readonly compactionListeners: ((state: State, revision: number) => void)[] = [];
   readonly machineAt: (ip: string) => Machine | undefined;
 
   constructor(machineAt: MemberLink['machineAt']) {
@@ -259,11 +261,13 @@ export function openModelEngine(
       askAll(endpoints, options, ({ state, commit }) => {
         expectNotShut(state);
         expect(state.compacted < revision && revision <= state.revision, 'ENGINE_REVISION_UNAVAILABLE');
+        for (const listener of link.compactionListeners) listener(state, revision);
         commit(compacting(revision));
       }),
     defragment: (endpoint, options) =>
       askOne(endpoint, options, ({ data }) => {
         data.fileBytes = bytesInUse(data.state);
+        data.countedBytes = data.fileBytes;
       }),
     recordsHash: (endpoint, revision, options) =>
       askOne(endpoint, options, (member) => {
@@ -275,6 +279,10 @@ export function openModelEngine(
         const revision = asked ?? member.data.state.revision;
         return fingerprintOf(atRevision(member, revision), revision);
       }),
+    ...(isEtcd && {
+      readCompactRevision: (endpoint, signal, timeoutMs) =>
+        askOne(endpoint, { signal, timeoutMs }, ({ data }) => data.state.compacted).catch(() => undefined),
+    }),
     ...(!isEtcd && {
       volume: async (endpoint, options) => askOne(endpoint, options, (member) => member.measureVolume?.()),
     }),
@@ -302,7 +310,7 @@ function statusOf({ name, data, leader, quotaBytes }: Running): MemberStatus {
     appliedIndex: last.index,
     revision: state.revision,
     sizeBytes: data.fileBytes,
-    sizeInUseBytes: bytesInUse(state),
+    sizeInUseBytes: data.countedBytes,
     quotaBytes,
     version: profileOf('Etcd').defaultVersion,
     storageVersion: '3.6.0',

@@ -27,6 +27,8 @@ const coded = (code: string, message: string): Error => Object.assign(new Error(
 
 export class Bucket {
   isAway = false;
+  /** It takes requests and answers none. Jobs wait for it until their deadlines. */
+  isSilent = false;
   readonly archives = new Map<string, Archive>();
   /** Also those that were deleted, the oldest first. Only checks read it. */
   readonly everSaved: Archive[] = [];
@@ -191,6 +193,7 @@ export function jobPrograms(
   }
 
   return (command, machine, owner) => {
+    if (bucket.isSilent && command.env['RAFTSMAN_STORE'] !== undefined) return undefined;
     try {
       return { code: exitStatus.done, message: JSON.stringify(perform(command, machine, owner)) };
     } catch (error) {

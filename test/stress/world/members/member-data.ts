@@ -2,7 +2,7 @@ import type { EngineType } from '../../../../src/api/engine.ts';
 import type { Member } from '../../../../src/engines/engine.ts';
 import { idOf } from '../ground.ts';
 import type { Modelled } from '../kubernetes/volume.ts';
-import { bytesInUse, type Change, emptyState, type State } from './state.ts';
+import { bytesInUse, type Change, emptyState, fullMembersOf, type State } from './state.ts';
 
 /** The last entry of a log, and through `previous` all before it. */
 export interface Entry {
@@ -35,6 +35,8 @@ export class MemberData implements Modelled {
   last: Entry;
   /** etcd's file shrinks only by a defragmentation. */
   fileBytes: number;
+  /** The bytes in use that it reports. A full etcd may not count what a compaction frees, so the model never does. */
+  countedBytes: number;
   /** The lineage under which a member last started with these data. Only checks read it. */
   lineage: number | undefined;
 
@@ -45,6 +47,7 @@ export class MemberData implements Modelled {
     this.state = state;
     this.last = { index, term: 1 };
     this.fileBytes = bytesInUse(state);
+    this.countedBytes = this.fileBytes;
   }
 
   /** The data of a member of a new cluster of etcd. Its IDs follow from the token and the addresses. */
@@ -98,5 +101,7 @@ export class MemberData implements Modelled {
     this.state = state;
     this.last = last;
     this.fileBytes = Math.max(this.engine === 'Etcd' ? this.fileBytes : 0, bytesInUse(state));
+    const cannotCount = this.engine === 'Etcd' && fullMembersOf(state).length > 0;
+    this.countedBytes = Math.max(cannotCount ? this.countedBytes : 0, bytesInUse(state));
   }
 }

@@ -9,12 +9,14 @@ import type { Ground } from '../ground.ts';
 import type { Process } from '../kubernetes/kubelets.ts';
 import type { Machine } from '../kubernetes/machine.ts';
 import { flagIn } from '../kubernetes/pod-spec.ts';
+import { SECOND } from '../time.ts';
 import type { Write } from './history.ts';
 import type { MemberData } from './member-data.ts';
 import {
   type Change,
   changingMember,
   changingUsers,
+  compacting,
   endingLease,
   hasStarted,
   takesWrites,
@@ -37,6 +39,8 @@ export interface Running {
   hasServed?: boolean;
 }
 
+/** The model knows only its periodic mode, with a number of seconds below an hour. */
+export const RETENTION_FLAG = 'auto-compaction-retention';
 /** From the start of a process until it talks with the others. */
 const CONNECT_MS = 300;
 const DEFAULT_QUOTA_BYTES = 2 ** 31;
@@ -88,9 +92,26 @@ export class Members {
   ): Promise<void> {
     const { pod: name, ip, machine } = process;
     const quotaBytes = Number(flagIn(process, 'quota-backend-bytes') ?? DEFAULT_QUOTA_BYTES);
-    return new Promise((endAsRemoved) =>
-      this.#start({ name, ip, machine, data, quotaBytes, measureVolume, endAsRemoved }),
-    );
+    const retention = flagIn(process, RETENTION_FLAG);
+    return new Promise((endAsRemoved) => {
+      const member = { name, ip, machine, data, quotaBytes, measureVolume, endAsRemoved };
+      this.#start(member);
+      if (retention !== undefined) this.#compactPeriodically(member, Number.parseInt(retention, 10) * SECOND);
+    });
+  }
+
+  /** Each etcd notes its revision ten times in a period. Once a period, the leader compacts up to its oldest note. */
+  #compactPeriodically(member: Running, periodMs: number): void {
+    const { time } = this.#ground;
+    let [notes, lastAt] = [[member.data.state.revision], time.monotonic()];
+    const turn = (): void => {
+      if (this.at(member.ip) !== member) return;
+      const isDue = member.leader === member && time.monotonic() - lastAt >= periodMs;
+      if (isDue && this.compact(member, notes[0]!)) lastAt = time.monotonic();
+      notes = [...notes.slice(-10), member.data.state.revision];
+      time.after(periodMs / 10, turn);
+    };
+    time.after(periodMs / 10, turn);
   }
 
   #start(member: Running): void {
@@ -109,6 +130,14 @@ export class Members {
   commit(leader: Running, change: Change): void {
     leader.data.append(change);
     this.agree();
+  }
+
+  /** Whether that has deleted revisions. It needs no room, and ends no alarm. */
+  compact(leader: Running, revision: number): boolean {
+    const { isShut, compacted } = leader.data.state;
+    if (isShut || revision <= compacted) return false;
+    this.#replicate(leader, compacting(revision));
+    return true;
   }
 
   /** Raises the alarm `NOSPACE` if the member has no room for this many bytes. */
