@@ -15,7 +15,7 @@ import { askMembers, type Maintained } from '../clusters/managed/members/ask-mem
 import { isReading } from '../resources/conditions/outcome.ts';
 import { anyCluster, type Dependencies } from '../resources/dependencies.ts';
 import { PUT_BACK_HISTORY_MS, STANDSTILL_MS } from '../resources/replacement/deadlines.ts';
-import { hasSpaceAlarm, isCure } from '../resources/space/space.ts';
+import { hasSpaceAlarm, isCure, selectCurrent } from '../resources/space/space.ts';
 import { findAwaitedPolicy } from './await-backup.ts';
 import { describeEngineError, type RunMemory, refusalOf } from './compaction-memory.ts';
 import { type CompactionObserved, type Unable, wantsMembers } from './compaction-plan.ts';
@@ -47,7 +47,7 @@ export async function observeCompaction(
     cluster,
     samples,
     archiving,
-    answers: members(clusterKey),
+    answers: selectCurrent(cluster, members(clusterKey)),
     policies: views.policies.byIndex('cluster', clusterKey),
     snapshots: views.snapshots.byIndex('cluster', clusterKey),
   };

@@ -5,7 +5,7 @@ import { pause } from '../../base/clock.ts';
 import { type Key, keyBeside, keyOf, type Live } from '../../kube/objects.ts';
 import { allClusters, anyCluster, type Dependencies, type Views } from '../resources/dependencies.ts';
 import { guardOf } from '../resources/space/quota-guard.ts';
-import { findFullest } from '../resources/space/space.ts';
+import { findFullest, selectCurrent } from '../resources/space/space.ts';
 import { listArchiving } from './compaction-observe.ts';
 import { describePressure, LOOK_EVERY_MS, type SpaceObserved } from './near-quota-plan.ts';
 import type { RevisionMemory } from './revision-history.ts';
@@ -21,11 +21,7 @@ const isAtWork = (cluster: AnyCluster): boolean =>
 function readGuarded(views: Views, source: SampleSource, cluster: AnyCluster) {
   const guard = source.acts(cluster.metadata.namespace ?? '') ? guardOf(views, cluster) : undefined;
   if (!guard || (!guard.policy && !isAtWork(cluster))) return undefined;
-  // A member that is cut off, or has the data from before a restore, reports sizes and alarms of the past.
-  const current = [...source.members(keyOf(cluster))].filter(
-    ([, { clusterId, leaderId }]) => clusterId === cluster.status?.clusterId && leaderId !== undefined,
-  );
-  return { ...guard, answers: new Map(current) };
+  return { ...guard, answers: selectCurrent(cluster, source.members(keyOf(cluster))) };
 }
 
 export class SpaceObserver {

@@ -130,6 +130,7 @@ test.each([
   [using(94), ['RaftSnapshot "n"']],
   [using(95), []],
   [alarmed, []],
+  [{ ...alarmed, leaderId: undefined }, ['RaftSnapshot "n"']],
 ])('an urgent compaction waits for a running snapshot only while there is room: %j', async (polled, readers) => {
   const running = snapshotOf('n', {}, { startTime: ago(5), conditions: [condition('Complete', 'False', 'Running')] });
   expect((await look({ snapshots: view(running) }, {}, urgent, polled)).seen.readers).toEqual(readers);

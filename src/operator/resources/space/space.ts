@@ -22,6 +22,14 @@ export function findQuota(cluster: AnyCluster, answer: MemberStatus): number | u
   return quota > 0 && Number.isFinite(quota) ? quota : undefined;
 }
 
+/** A member that is cut off, or has the data from before a restore, reports sizes and alarms of the past. */
+export const selectCurrent = ({ status }: AnyCluster, answers: ReadonlyMap<string, MemberStatus>) =>
+  new Map(
+    answers
+      .entries()
+      .filter(([, { clusterId, leaderId }]) => clusterId === status?.clusterId && leaderId !== undefined),
+  );
+
 /** The member that uses the largest share of one of its limits. One full member stops the writes of all. */
 export function findFullest(cluster: AnyCluster, answers: ReadonlyMap<string, MemberStatus>): MemberSpace | undefined {
   const type = engineTypeOf(cluster);

@@ -339,19 +339,22 @@ export class MemberPolls {
         const late = tookLong && before?.tookLong === true;
         // The same object tells the poller that nothing has changed.
         if (before?.status === status && before.tookLong === tookLong && before.late === late) return before;
-        return { status: await this.#addCompactRevision(key, engine, endpoint, status, signal), tookLong, late };
+        const compactRevision = await this.#readCompactRevision(key, engine, endpoint, status, signal);
+        // A read that has failed must not look like another compaction.
+        const known = compactRevision ?? (reportsSpaceAlarm(status) ? before?.status.compactRevision : undefined);
+        return { status: known ? { ...status, compactRevision: known } : status, tookLong, late };
       },
     };
   }
 
   /** It costs a page of metrics, and matters only to the compaction near the quota. */
-  async #addCompactRevision(key: Key, engine: Engine, endpoint: Endpoint, status: MemberStatus, signal: AbortSignal) {
+  #readCompactRevision(key: Key, engine: Engine, endpoint: Endpoint, status: MemberStatus, signal: AbortSignal) {
     const { views } = this.#deps;
     const cluster = engine.readCompactRevision && status.leaderId === status.memberId && views.clusters.get(key);
-    if (!cluster) return status;
+    if (!cluster) return undefined;
     const threshold = (findQuota(cluster, status) ?? Infinity) * (guardOf(views, cluster)?.rule.percent ?? Infinity);
-    if (!reportsSpaceAlarm(status) && 100 * status.sizeBytes < threshold) return status;
-    return { ...status, compactRevision: await engine.readCompactRevision!(endpoint, signal, METRICS_TIMEOUT_MS) };
+    if (!reportsSpaceAlarm(status) && 100 * status.sizeBytes < threshold) return undefined;
+    return engine.readCompactRevision!(endpoint, signal, METRICS_TIMEOUT_MS);
   }
 }
 
