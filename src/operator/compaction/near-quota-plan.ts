@@ -181,9 +181,9 @@ function planNextRun(guard: Guard, observed: SpaceObserved, shortage: Shortage, 
 
 function isPaused(tried: TriedNearQuota, last: RaftCompaction | undefined, answers: Answers, now: Date): boolean {
   const pauseMs = backoffMs(FIRST_PAUSE_MS, isFull(answers) ? MAX_PAUSE_WHEN_FULL_MS : MAX_PAUSE_MS, tried.runs - 1);
-  // Until it has compacted, a run stops no member. It may have waited an hour for a backup.
-  const { startTime = '', compactedAt = startTime, completionTime = '' } = (isFull(answers) && last?.status) || {};
-  const tookMs = Date.parse(completionTime) - Date.parse(compactedAt);
+  // Only the time for which members stopped counts. The run may also have waited, for a backup or for the operator.
+  const { members = [], completionTime = '' } = (isFull(answers) && last?.status) || {};
+  const tookMs = members.reduce((sum, { durationMilliseconds = 0 }) => sum + durationMilliseconds, 0);
   return msSince(tried.lastRunTime, now) < pauseMs || msSince(completionTime, now) < tookMs;
 }
 

@@ -174,7 +174,8 @@ test.concurrent.each([
       const { header } = await client.deleteRange({ key: Buffer.from('/many/'), rangeEnd: Buffer.from('/many0') });
       await untilSeen(ground, header!.revision);
       ground.clock.aheadMs += 302_000;
-      await until('the alarm to end', async () => (await client.alarms()).alarms.length === 0);
+      const seen = async () => JSON.stringify((await listRuns(ground)).map(({ status }) => status));
+      await until('the alarm to end', async () => (await client.alarms()).alarms.length === 0, { seen });
       expect((await client.put({ key: keyAt(0) })).header!.revision).toBe(header!.revision + 1);
       expect(`${Buffer.from((await client.range({ key })).kvs[0]!.value)}`).toBe('stays');
     } finally {

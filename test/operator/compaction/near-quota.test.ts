@@ -278,11 +278,11 @@ test('a full embedded cluster gets another run once a client has compacted it', 
   expect(story.pass(10, using(90, full)).runs).toHaveLength(2);
 });
 
-test('under the alarm, the time that the last run has waited for its backup prolongs no pause', () => {
+test('under the alarm, the time that the last run has waited prolongs no pause', () => {
   const story = new Story().pass(60, using(99, full));
   const { status } = story.runs[0]!;
   const startTime = timestamp(new Date(Date.parse(status!.completionTime!) - 3_000_000));
-  Object.assign(status!, { startTime, compactedAt: status!.completionTime });
+  Object.assign(status!, { startTime, compactedAt: startTime });
   expect(story.pass(10, using(99, { ...full, revision: 101 })).runs).toHaveLength(2);
 });
 
@@ -297,7 +297,7 @@ test('under the alarm, new history waits for 30 seconds, or as long as the last 
   countRuns(600);
   expect(countRuns(300)).toBe(10);
   const { status } = story.runs.at(-1)!;
-  Object.assign(status!, { startTime: timestamp(new Date(Date.parse(status!.completionTime!) - 200_000)) });
+  for (const member of status!.members!.slice(0, 2)) Object.assign(member, { durationMilliseconds: 100_000 });
   expect([countRuns(170), countRuns(30)]).toEqual([0, 1]);
 });
 

@@ -72,7 +72,7 @@ test.concurrent.each([
   const { reader, readKeys, findLack } = await begin(name);
   await reader.type(setup);
   const before = await readKeys();
-  const command = /kubectl .*/.exec((await findLack())!)![0];
+  const command = /(?<=: )kubectl .*/.exec((await findLack())!)![0];
   await reader.type(command);
   const after = await readKeys();
   expect(after).toEqual({ ...before, [id]: expect.any(String) });
