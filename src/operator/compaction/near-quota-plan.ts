@@ -21,6 +21,7 @@ import {
   describeFullVolumes,
   findFullest,
   findQuota,
+  hasSpaceAlarm,
   isAlmostFull,
   MAX_SPARING_PERCENT,
   type MemberSpace,
@@ -115,7 +116,8 @@ export function planNearQuota(guard: Guard, observed: SpaceObserved, now: Date):
   if (ignored) return { trouble: { reason: 'NearQuotaIgnored', message: `spec.nearQuota has no effect: ${ignored}` } };
   const { tried } = guard;
   const unchanged = { tried, trouble: recallTrouble(guard) };
-  if (answers.size === 0) return unchanged;
+  // A member may be back so soon that `watchQuotas` never sees it away.
+  if (answers.size === 0) return { ...unchanged, looksAgain: tried !== undefined || hasSpaceAlarm(cluster) };
   const fullest = findFullest(cluster, answers);
   const pressure = describePressure(rule, fullest, answers);
   if (pressure === undefined) {

@@ -143,7 +143,8 @@ test.concurrent.each([
       // A compaction that leaves the alarm ends with an error.
       await reader.type(`${command} || true`);
     }
-    await until('a write', () => write('after'), { everyMs: 1_000 });
+    const seen = async () => JSON.stringify((await ground.get(kinds.cluster, 'c'))!.status);
+    await until('a write', () => write('after'), { everyMs: 1_000, seen });
   }),
 );
 

@@ -12,7 +12,7 @@ import type { Live } from '../../../src/kube/objects.ts';
 import { compactionRuns } from '../../../src/operator/backups/policy/compaction-policy.ts';
 import { planPolicy } from '../../../src/operator/backups/policy/policy-plan.ts';
 import { watchQuotas } from '../../../src/operator/compaction/near-quota-observe.ts';
-import type { SpaceObserved } from '../../../src/operator/compaction/near-quota-plan.ts';
+import { planPolicyNearQuota, type SpaceObserved } from '../../../src/operator/compaction/near-quota-plan.ts';
 import { judgeCluster, recordHealth } from '../../../src/operator/health/health.ts';
 import { findQuotaGuard } from '../../../src/operator/resources/space/quota-guard.ts';
 import { manualClock } from '../../base/manual-clock.ts';
@@ -165,6 +165,13 @@ test('a run that cannot help is repeated only after keys were deleted, and the h
 
   expect(story.pass(10, using(85, { revision: 101 })).runs).toHaveLength(2);
   expect([story.pass(70, using(20)).trouble, story.policy.status?.nearQuota]).toEqual([undefined, undefined]);
+});
+
+test('a full cluster is looked at again while its only member restarts', () => {
+  const { policy, cluster, runs } = new Story().pass(60, using(99, full));
+  const space = { cluster, answers: new Map(), actingPolicy: 'p', compactions: runs, archiving: [], samples: [] };
+  const { rule } = findQuotaGuard(cluster, [policy])!;
+  expect(planPolicyNearQuota(policy, { ...space, rule }, now).looksAgain).toBe(true);
 });
 
 test('a full cluster is told to delete its old revisions, and only then to raise its quota', () => {
