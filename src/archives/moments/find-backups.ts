@@ -6,6 +6,7 @@ import { parseRestores } from '../../base/given-up.ts';
 import { eachChangeObject } from '../changes/list-changes.ts';
 import type { FoundBackups, HistorySpan } from '../contract/found-backups.ts';
 import { ArchiveError } from '../format/types.ts';
+import { eachClusterName } from '../stores/cluster-names.ts';
 import { type Store, StoreError } from '../stores/store.ts';
 import { chooseHistory, describeHistories } from './choose-history.ts';
 import { type ClusterPast, findHistoryOf, type PastOptions } from './cluster-past.ts';
@@ -48,12 +49,11 @@ async function mayList(store: Store, prefix: string, { signal }: PastOptions): P
 }
 
 async function listOtherNames(store: Store, prefix: string, { signal }: PastOptions): Promise<string[]> {
-  const [namespace, own] = prefix.split('/');
+  const [namespace = '', own] = prefix.split('/');
   const names = new Set<string>();
   try {
-    for await (const { key } of store.list(`${namespace}/`, { signal, isShallow: true })) {
-      const name = /^[^/]+\/([a-z0-9-]{1,63})\//.exec(key)?.[1];
-      if (name !== undefined && name !== own) names.add(name);
+    for await (const name of eachClusterName(store, namespace, { signal })) {
+      if (name !== own) names.add(name);
       if (names.size === MAX_OTHER_NAMES) break;
     }
   } catch (error) {

@@ -13,6 +13,7 @@ import { findTarget, isPressed, type SpaceObserved } from './near-quota-plan.ts'
 
 export interface BackupsSeen extends Pick<SpaceObserved, 'cluster' | 'answers' | 'samples' | 'archiving'> {
   readonly policies: readonly RaftSnapshotPolicy[];
+  /** Without copies, which read no member. */
   readonly snapshots: readonly Live<RaftSnapshot>[];
 }
 
@@ -28,8 +29,7 @@ export function findAwaitedPolicy(run: Live<RaftCompaction>, seen: BackupsSeen, 
     (usesWithKey(snapshot).restores &&
       snapshot.status?.clusterId === seen.cluster.status?.clusterId &&
       (snapshot.status?.revision ?? 0) >= target);
-  const originals = seen.snapshots.filter((snapshot) => snapshot.spec.copyOf === undefined);
-  if (target <= 1 || originals.some(isEnough)) return undefined;
+  if (target <= 1 || seen.snapshots.some(isEnough)) return undefined;
   return chooseSaver(seen.policies, now, metadata.creationTimestamp)?.metadata.name;
 }
 

@@ -49,7 +49,7 @@ export async function observeCompaction(
     archiving,
     answers: selectCurrent(cluster, members(clusterKey)),
     policies: views.policies.byIndex('cluster', clusterKey),
-    snapshots: views.snapshots.byIndex('cluster', clusterKey),
+    snapshots: views.snapshots.byIndex('cluster', clusterKey).filter(({ spec }) => spec.copyOf === undefined),
   };
   const isUrgent = isCure(compaction, cluster);
   const known: Omit<CompactionSeen, 'live'> = {
@@ -82,9 +82,7 @@ function readersOf(
   isUrgent: boolean,
   awaitable: readonly Live<RaftSnapshot>[],
 ): readonly string[] {
-  const snapshots = awaitable
-    .filter(({ spec }) => spec.copyOf === undefined)
-    .filter((snapshot) => !isUrgent || !standsStill(snapshot, clock.now()));
+  const snapshots = awaitable.filter((snapshot) => !isUrgent || !standsStill(snapshot, clock.now()));
   // Once a restore has compared its data, they may be compacted. It may even wait for that.
   const restores = views.restores.cache
     .byIndex('target', key)

@@ -233,10 +233,13 @@ export function findSlowest(archiving: readonly Archiving[], clusterId: string |
     .sort((a, b) => a.archived - b.archived)[0];
 }
 
+export const sumDefragmentingMs = ({ members = [] }: RaftCompactionStatus): number =>
+  members.reduce((sum, { durationMilliseconds = 0 }) => sum + durationMilliseconds, 0);
+
 /** A member that was defragmented gets as long again to catch up. */
 function hasWaitedEnough({ spec, status, now }: WorkInput): boolean {
-  const { startTime = timestamp(now), compactedAt = startTime, members = [] } = status;
-  const workedMs = members.reduce((sum, { durationMilliseconds = 0 }) => sum + durationMilliseconds, 0);
+  const { startTime = timestamp(now), compactedAt = startTime } = status;
+  const workedMs = sumDefragmentingMs(status);
   return isUrgent(spec) && Math.abs(now.getTime() - Date.parse(compactedAt)) > MAX_URGENT_WAIT_MS + 2 * workedMs;
 }
 

@@ -31,7 +31,7 @@ import {
 import { formatSize } from '../resources/words/units.ts';
 import { hashOf } from '../runtime/manifests.ts';
 import { hasEnded, raiseOf } from './compaction-plan.ts';
-import { type Archiving, findSlowest } from './compaction-work.ts';
+import { type Archiving, findSlowest, sumDefragmentingMs } from './compaction-work.ts';
 import { currentBefore, type Samples } from './revision-history.ts';
 
 type Answers = ReadonlyMap<string, MemberStatus>;
@@ -184,9 +184,10 @@ function planNextRun(guard: Guard, observed: SpaceObserved, shortage: Shortage, 
 function isPaused(tried: TriedNearQuota, last: RaftCompaction | undefined, answers: Answers, now: Date): boolean {
   const pauseMs = backoffMs(FIRST_PAUSE_MS, isFull(answers) ? MAX_PAUSE_WHEN_FULL_MS : MAX_PAUSE_MS, tried.runs - 1);
   // Only the time for which members stopped counts. The run may also have waited, for a backup or for the operator.
-  const { members = [], completionTime = '' } = (isFull(answers) && last?.status) || {};
-  const tookMs = members.reduce((sum, { durationMilliseconds = 0 }) => sum + durationMilliseconds, 0);
-  return msSince(tried.lastRunTime, now) < pauseMs || msSince(completionTime, now) < tookMs;
+  const ended = (isFull(answers) && last?.status) || {};
+  return (
+    msSince(tried.lastRunTime, now) < pauseMs || msSince(ended.completionTime ?? '', now) < sumDefragmentingMs(ended)
+  );
 }
 
 function specifyRun(

@@ -48,6 +48,8 @@ export interface Offer {
 export interface ChosenBackup {
   readonly kind: 'Restore';
   readonly storeName: string;
+  /** Such a store's backup is only offered. */
+  readonly isUnnamed: boolean;
   readonly found: Extract<FoundBackups, { kind: 'One' }>;
   readonly history: HistorySpan;
 }
@@ -62,8 +64,7 @@ export type Choice =
   | { readonly kind: 'Looking'; readonly storeName: string }
   | { readonly kind: 'Silent'; readonly store: SilentStore; readonly offers: readonly Offer[] };
 
-interface Holder {
-  readonly name: string;
+interface Holder extends Pick<SearchedStore, 'name' | 'field'> {
   readonly found: Extract<FoundBackups, { kind: 'One' | 'Unclear' }>;
   readonly spans: readonly HistorySpan[];
 }
@@ -158,7 +159,8 @@ function compare(holders: readonly Holder[], answers: readonly StoreAnswer[]): V
   const rival = histories.find(
     (span) => span !== newest && (isPastFork(newest!, span) || (!hasJudged(best, span) && isRival(newest!, span))),
   );
-  if (rival === undefined) return { kind: 'Restore', storeName: best.name, found, history: newest! };
+  if (rival === undefined)
+    return { kind: 'Restore', storeName: best.name, isUnnamed: !isNamed(best), found, history: newest! };
   const describe = (span: HistorySpan) =>
     `${span.id} (until ${new Date(span.until).toISOString()}, in "${findFurthest(holders, span)!.name}")`;
   return unclear(`its stores: history ${describe(newest!)} does not continue ${describe(rival)}`);

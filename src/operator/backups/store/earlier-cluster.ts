@@ -1,5 +1,6 @@
 /** Whether a store's namespace had a cluster that does not run now, and whose archives may need an old key. */
 import type { RaftSnapshotStore } from '../../../api/store.ts';
+import { eachClusterName } from '../../../archives/stores/cluster-names.ts';
 import type { Store } from '../../../archives/stores/store.ts';
 import { keyBeside, keyOf, type Live } from '../../../kube/objects.ts';
 import type { Dependencies } from '../../resources/dependencies.ts';
@@ -15,7 +16,7 @@ export async function showsEarlierCluster(
   open: () => Promise<Store | undefined>,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const { namespace } = store.metadata;
+  const { namespace = '' } = store.metadata;
   const isGone = (name: string) => {
     const key = keyBeside(store, name);
     return !views.clusters.get(key)?.status?.formed && !views.external.get(key);
@@ -34,11 +35,8 @@ export async function showsEarlierCluster(
   let bucket: Store | undefined;
   try {
     bucket = await open();
-    const options = { signal: AbortSignal.any([signal, AbortSignal.timeout(LIST_TIMEOUT_MS)]), isShallow: true };
-    for await (const { key } of bucket?.list(`${namespace}/`, options) ?? []) {
-      const name = /^[^/]+\/([a-z0-9-]+)\//.exec(key)?.[1];
-      if (name !== undefined && isGone(name)) return true;
-    }
+    const options = { signal: AbortSignal.any([signal, AbortSignal.timeout(LIST_TIMEOUT_MS)]) };
+    if (bucket) for await (const name of eachClusterName(bucket, namespace, options)) if (isGone(name)) return true;
   } catch {
     // The store's check reports a bucket that cannot be listed, once the key exists.
     signal.throwIfAborted();

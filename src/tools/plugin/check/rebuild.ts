@@ -61,7 +61,7 @@ export function checkRebuild(facts: CheckFacts, cluster: RaftCluster): CheckFind
     listRebuildStores(cluster, facts.around).flatMap((asked) => listAnswers(facts, asked, asRestored));
   const answers = ask(isRestored(cluster));
   const choice = chooseBackup(answers, cluster, hasSeed(cluster));
-  const finding = describeChoice(facts, cluster, choice, answers);
+  const finding = describeChoice(facts, cluster, choice);
   const unread = new Set(answers.flatMap(({ name, found }) => (found && !facts.backups?.has(name) ? name : [])));
   if (unread.size === 0 || choice.kind === 'Silent') return finding;
   const notRead = describeUnread(facts, [...unread]);
@@ -137,12 +137,7 @@ function listRecorded({ cluster, around }: CheckFacts, storeName: string, asRest
   return found.length > 0 ? found : [{ kind: 'None' }];
 }
 
-function describeChoice(
-  facts: CheckFacts,
-  cluster: RaftCluster,
-  choice: Choice,
-  answers: readonly StoreAnswer[],
-): CheckFinding {
+function describeChoice(facts: CheckFacts, cluster: RaftCluster, choice: Choice): CheckFinding {
   switch (choice.kind) {
     case 'Looking':
       return { result: 'Unknown', message: `store ${choice.storeName} has not answered` };
@@ -169,12 +164,11 @@ function describeChoice(
       };
     }
     case 'Restore':
-      return answers.some((answer) => answer.name === choice.storeName && isNamed(answer))
-        ? describeRestore(facts, cluster, choice, choice.passedOver.filter(isNamed))
-        : {
-            result: 'Note',
-            message: `it would wait for your choice: store ${choice.storeName} has the newest data, but no policy names it`,
-          };
+      if (!choice.isUnnamed) return describeRestore(facts, cluster, choice, choice.passedOver.filter(isNamed));
+      return {
+        result: 'Note',
+        message: `it would wait for your choice: store ${choice.storeName} has the newest data, but no policy names it`,
+      };
   }
 }
 

@@ -260,13 +260,12 @@ function startEmpty(waiting: Waiting, surveys: readonly Survey[], now: Date): St
 /** Undefined if the restore may begin without a person. */
 function waitForQuiet(
   waiting: Waiting,
-  { storeName, found }: ChosenBackup,
+  { storeName, isUnnamed, found }: ChosenBackup,
   surveys: readonly Survey[],
   now: Date,
 ): Step | undefined {
   const { cluster, backups, policies } = waiting;
   const store = `RaftSnapshotStore "${storeName}"`;
-  const isUnnamed = !surveys.some((survey) => survey.name === storeName && isNamed(survey));
   const older = surveys
     .filter(
       (survey) => isUnnamed && isNamed(survey) && survey.found?.kind === 'One' && survey.found.spans.some(hasWrites),
