@@ -5,11 +5,13 @@ import { raftCompaction } from '../../src/api/kinds.ts';
 import { apiVersion } from '../../src/api/meta.ts';
 import type { EtcdClient } from '../../src/etcd/client.ts';
 import { EtcdError } from '../../src/etcd/errors.ts';
+import { putOp } from '../../src/etcd/requests.ts';
 import { patientClient } from '../etcd/client.ts';
 import { patienceMs, until } from '../setup/until.ts';
 import type { Kubectl } from './kubectl.ts';
 import { LiveCluster } from './live-cluster.ts';
 import { example, newNamespace, removeNamespace } from './namespace.ts';
+import { newPluginUser } from './plugin-user.ts';
 
 const QUOTA_BYTES = 32 << 20;
 const WRITES_A_SECOND = 2;
@@ -130,4 +132,50 @@ async function tellStory(type: string): Promise<void> {
 test('a full cluster heals, takes three times its quota without a refusal, and says when live keys fill it', async () => {
   const ends = await Promise.allSettled(['Embedded', 'Etcd'].map(tellStory));
   for (const end of ends) if (end.status === 'rejected') throw end.reason;
+});
+
+test('live keys at the limit on versions lead to a command after which writes work', async () => {
+  const spec = 'spec:\n  podTemplate: {resources: {limits: {memory: 256Mi}}}\n';
+  await kubectl.apply(example('cluster.yaml', { 'name: demo': 'name: versions', 'spec:\n': spec }));
+  const cluster = await LiveCluster.of(kubectl, 'versions');
+  await cluster.calm(3);
+  const connect = async () => patientClient({ endpoints: await cluster.urls(), ...cluster.connection() });
+  let client = await connect();
+  const { reader } = await newPluginUser(kubectl);
+  let keys = 0;
+  const add = async () => {
+    const success = Array.from({ length: 128 }, (_, at) =>
+      putOp({ key: Buffer.from(`${keys + at}`.padEnd(200, '.')) }),
+    );
+    await client.txn({ success });
+    keys += success.length;
+    return true;
+  };
+  const fill = async () => {
+    while (await add());
+  };
+  try {
+    for (const cure of ['--keep 0', '"memory":"512Mi"']) {
+      const { status } = await cluster.until(`a command with ${cure}`, patienceMs, async (now) => {
+        await expect(fill()).rejects.toMatchObject({ code: 'ETCD_NO_SPACE' });
+        return now.status?.health?.command?.includes(cure) === true;
+      });
+      // A compaction that leaves the alarm ends with an error.
+      await reader.type(`PATH=$PWD/bin:$PATH\n${status!.health!.command} || true`);
+    }
+    await cluster.until(
+      'to be healthy',
+      3 * patienceMs,
+      ({ status }) => status?.health?.state !== 'Down' && !status?.alarms?.length,
+    );
+    await cluster.calm(3);
+    client.close();
+    client = await connect();
+    await add();
+    const all = { key: Buffer.from([0]), rangeEnd: Buffer.from([0]), countOnly: true };
+    expect((await client.range(all)).count).toBe(keys);
+  } finally {
+    client.close();
+    await cluster.close();
+  }
 });

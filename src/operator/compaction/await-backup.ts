@@ -29,7 +29,7 @@ export function findAwaitedPolicy(run: Live<RaftCompaction>, seen: BackupsSeen, 
     (usesWithKey(snapshot).restores &&
       snapshot.status?.clusterId === seen.cluster.status?.clusterId &&
       (snapshot.status?.revision ?? 0) >= target);
-  if (target <= 1 || seen.snapshots.some(isEnough)) return undefined;
+  if (target === 0 || seen.snapshots.some(isEnough)) return undefined;
   return chooseSaver(seen.policies, now, metadata.creationTimestamp)?.metadata.name;
 }
 

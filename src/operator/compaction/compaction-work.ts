@@ -104,7 +104,8 @@ export const NOT_ALL_SERVE = 'not all members serve';
 
 export function nextWork(input: WorkInput): CompactionWork {
   const { spec, status, live } = input;
-  if (deletesHistory(spec) && status.compactedAt === undefined) return spareChanges(input, compaction(input));
+  if (deletesHistory(spec) && status.compactedAt === undefined)
+    return spareChanges(input, chooseRevision(spec, foremost(live).status.revision, input.samples, input.now));
   const falling = stillFalling(input);
   if (falling !== undefined) return settling(`space is still being freed in ${falling}`);
   if (spec.defragment) {
@@ -154,8 +155,10 @@ function settling(message: string): CompactionWork {
   return { kind: 'wait', reason: 'Settling', message, waitMs: LOOK_AGAIN_MS };
 }
 
-function compaction({ spec, samples, live, now }: WorkInput): CompactionWork {
-  const { revision } = foremost(live).status;
+export type Kept = Pick<RaftCompactionSpec, 'keepRevisions' | 'keepSeconds'>;
+
+/** Up to which revision a cluster is compacted that has reached `revision`. */
+export function chooseRevision(spec: Kept, revision: number, samples: Samples, now: Date): CompactionWork {
   if (spec.keepRevisions !== undefined) {
     const target = revision - spec.keepRevisions;
     if (target <= 1)

@@ -31,8 +31,8 @@ import {
 import { formatSize } from '../resources/words/units.ts';
 import { hashOf } from '../runtime/manifests.ts';
 import { hasEnded, raiseOf } from './compaction-plan.ts';
-import { type Archiving, findSlowest, sumDefragmentingMs } from './compaction-work.ts';
-import { currentBefore, type Samples } from './revision-history.ts';
+import { type Archiving, chooseRevision, findSlowest, type Kept, sumDefragmentingMs } from './compaction-work.ts';
+import type { Samples } from './revision-history.ts';
 
 type Answers = ReadonlyMap<string, MemberStatus>;
 
@@ -274,14 +274,9 @@ const findOwnCompacted = (compactions: readonly RaftCompaction[]): number =>
   Math.max(0, ...compactions.map(({ status }) => status?.compactedRevision ?? 0));
 
 /** The revision up to which a compaction is allowed now. 0: none. */
-export function findTarget(
-  { keepRevisions, keepSeconds }: Pick<QuotaRule, 'keepRevisions' | 'keepSeconds'>,
-  { answers, samples }: Pick<SpaceObserved, 'answers' | 'samples'>,
-  now: Date,
-): number {
-  if (keepRevisions !== undefined) return Math.max(0, newestRevision(answers) - keepRevisions);
-  const known = keepSeconds === undefined ? undefined : currentBefore(samples, keepSeconds, now);
-  return known?.kind === 'known' ? known.sample.revision : 0;
+export function findTarget(kept: Kept, { answers, samples }: Pick<SpaceObserved, 'answers' | 'samples'>, now: Date): number {
+  const work = deletesHistory(kept) ? chooseRevision(kept, newestRevision(answers), samples, now) : undefined;
+  return (work?.kind === 'compact' && work.revision) || 0;
 }
 
 /** While this stays the same, another run would free nothing, and end no alarm. */

@@ -5,7 +5,7 @@ import { deletesHistory } from '../../../api/compaction.ts';
 import { findCondition } from '../../../api/conditions.ts';
 import { quantity } from '../../../kube/quantity.ts';
 import { diskOf } from '../../resources/names.ts';
-import { sizeMember, suggestLargerDisk } from '../../resources/pods/sizing.ts';
+import { doubleHeap, sizeMember, suggestLargerDisk } from '../../resources/pods/sizing.ts';
 import { DISARM_BELOW_PERCENT, describeFullVolumes } from '../../resources/space/space.ts';
 import { kubectlCommand, namedAs, pluginCommand } from '../cluster-state.ts';
 import type { Trouble } from '../finding.ts';
@@ -44,13 +44,22 @@ function adviseOnRoom(cluster: AnyCluster, hasHistory: boolean): Pick<Trouble, '
       'To delete all old revisions, after which only backups have them:',
       pluginCommand('compact', named, '--keep 0'),
     );
+  const raise = (what: string, spec: object) =>
+    offer(
+      `To double ${what}:`,
+      `${kubectlCommand('patch', cluster.kind, named)} --type=merge -p '${JSON.stringify({ spec })}'`,
+    );
   const { spec, status: { versionsPercent = 0, diskSize = spec.storage.size } = {} } = cluster;
-  if (versionsPercent > DISARM_BELOW_PERCENT) return { command: look.command };
+  if (versionsPercent > DISARM_BELOW_PERCENT) {
+    const memory = doubleHeap(spec);
+    return memory
+      ? raise('the memory', { podTemplate: { resources: { limits: { memory } } } })
+      : { command: look.command };
+  }
   const quotaBytes = 2 * quotaOf(cluster);
   const { disk } = sizeMember(spec, { dataBytes: quotaBytes });
   const storage = disk.bytes > (quantity(diskSize) ?? 0) ? { size: disk.suggested } : undefined;
-  const patch = JSON.stringify({ spec: { engine: { quotaBytes }, storage } });
-  return offer('To double the quota:', `${kubectlCommand('patch', cluster.kind, named)} --type=merge -p '${patch}'`);
+  return raise('the quota', { engine: { quotaBytes }, storage });
 }
 
 export const full = defineTrouble({

@@ -84,6 +84,16 @@ export function describeLimit({ engine, podTemplate }: NewClusterSpec, suggested
   return isCapped && !hasOption ? `${suggested} (and ${HEAP_OPTION})` : suggested;
 }
 
+/** The memory limit that doubles the heap. Undefined if the limit alone does not decide its size. */
+export function doubleHeap({ podTemplate }: NewClusterSpec): string | undefined {
+  const bytes = 2 * (quantity(podTemplate?.resources?.limits?.['memory'] ?? 0) ?? 0);
+  const options = podTemplate?.env?.find(({ name }) => name === 'NODE_OPTIONS')?.value ?? '';
+  const follows = options.includes('--max-old-space-size')
+    ? options.includes('-size-percentage')
+    : bytes <= MAX_PLAIN_LIMIT_BYTES;
+  return bytes > 0 && follows ? `${Math.ceil(bytes / MIB)}Mi` : undefined;
+}
+
 /** A full quota, with the versions that exist if those are more than usual for it. */
 export const loadAtQuota = (dataBytes: number, { versions = 0, heapBytes }: Load = {}): Load => ({
   dataBytes,

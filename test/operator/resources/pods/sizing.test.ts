@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { expect, test } from '@jest/globals';
 import { parseAllDocuments } from 'yaml';
 import { memberTemplate } from '../../../../src/operator/clusters/managed/objects/member-template.ts';
-import { type Load, sizeMember } from '../../../../src/operator/resources/pods/sizing.ts';
+import { doubleHeap, type Load, sizeMember } from '../../../../src/operator/resources/pods/sizing.ts';
 import { clusterOf, settings } from '../objects.ts';
 
 const MIB = 2 ** 20;
@@ -71,4 +71,18 @@ test.each([
     `--snapshot-count=${count}`,
     `--snapshot-catchup-entries=${trailing}`,
   ]);
+});
+
+test.each([
+  ['256Mi', undefined, '512Mi'],
+  ['2Gi', '--trace-gc', '4096Mi'],
+  ['1G', undefined, '1908Mi'],
+  ['4Gi', '--max-old-space-size-percentage=50', '8192Mi'],
+  ['4Gi', undefined, undefined],
+  ['1Gi', '--max-old-space-size=64', undefined],
+  [undefined, undefined, undefined],
+])('with a limit of %s and the options %s, the heap is doubled by a limit of %s', (memory, value, expected) => {
+  const env = value === undefined ? [] : [{ name: 'NODE_OPTIONS', value }];
+  const podTemplate = { env, resources: { limits: memory ? { memory } : {} } };
+  expect(doubleHeap(clusterOf('c', { podTemplate }).spec)).toBe(expected);
 });
