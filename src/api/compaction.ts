@@ -62,7 +62,7 @@ const work = {
     ),
   ),
   disarm: flag(
-    'Whether to end the alarm NoSpace, because of which writes are refused, once every member is below 90 % of its quota. After many deletions, etcd only needs to be below its quota.',
+    'Whether to end the alarm NoSpace, because of which writes are refused, once every member is below 90 % of its quota. For etcd without old revisions, 98 % are enough.',
     true,
   ),
 };

@@ -170,7 +170,7 @@ export abstract class EtcdProtocol implements Engine {
         alarms: alarms.filter((alarm) => alarm !== undefined),
         errors: status.errors.filter((_, at) => alarms[at] === undefined),
         ...(status.clientCertificates && { clientCertificates: status.clientCertificates }),
-        ...(status.room && { room: status.room }),
+        ...(status.room && { room: status.room, compactRevision: status.room.compactRevision }),
       };
       // A member that does not tell its list may do so the next time.
       if (members.length > 0 && hasApplied(status)) this.#known.set(status, reported);

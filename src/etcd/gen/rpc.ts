@@ -466,6 +466,8 @@ export interface MemberRoom {
   isDiskFull: boolean;
   /** The heap that they take. */
   heapBytes: number;
+  /** The oldest revision that can be read. 0: it has never compacted. */
+  compactRevision: number;
 }
 
 /** See src/base/certificate-report.ts. */
@@ -4094,7 +4096,7 @@ export const StatusResponse: MessageFns<StatusResponse> = {
 };
 
 function createBaseMemberRoom(): MemberRoom {
-  return { versions: 0, heapShare: 0, isDiskFull: false, heapBytes: 0 };
+  return { versions: 0, heapShare: 0, isDiskFull: false, heapBytes: 0, compactRevision: 0 };
 }
 
 export const MemberRoom: MessageFns<MemberRoom> = {
@@ -4110,6 +4112,9 @@ export const MemberRoom: MessageFns<MemberRoom> = {
     }
     if (message.heapBytes !== 0) {
       writer.uint32(32).int64(message.heapBytes);
+    }
+    if (message.compactRevision !== 0) {
+      writer.uint32(40).int64(message.compactRevision);
     }
     return writer;
   },
@@ -4157,6 +4162,14 @@ export const MemberRoom: MessageFns<MemberRoom> = {
             }
 
             message.heapBytes = longToNumber(reader.int64());
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.compactRevision = longToNumber(reader.int64());
             continue;
           }
         }

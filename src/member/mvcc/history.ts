@@ -169,6 +169,10 @@ export class History {
     return this.#bytes - this.#bareBytes;
   }
 
+  get bareBytes(): number {
+    return this.#bareBytes;
+  }
+
   append(change: Change): void {
     let segment = this.#segments[this.#segments.length - 1]!;
     if (segment.changes.length >= segmentLength) {

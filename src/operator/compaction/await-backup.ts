@@ -9,7 +9,8 @@ import type { RaftSnapshot } from '../../api/snapshot.ts';
 import type { Live } from '../../kube/objects.ts';
 import { usesWithKey } from '../resources/backups/restorable.ts';
 import { continueSeries } from '../resources/backups/snapshot-series.ts';
-import { findTarget, isPressed, type SpaceObserved } from './near-quota-plan.ts';
+import { findTarget } from './compaction-work.ts';
+import { isPressed, newestRevision, type SpaceObserved } from './near-quota-plan.ts';
 
 export interface BackupsSeen extends Pick<SpaceObserved, 'cluster' | 'answers' | 'samples' | 'archiving'> {
   readonly policies: readonly RaftSnapshotPolicy[];
@@ -22,7 +23,7 @@ export function findAwaitedPolicy(run: Live<RaftCompaction>, seen: BackupsSeen, 
   const { metadata, spec, status } = run;
   const mayWait = spec.urgentBecause !== undefined && status?.compactedAt === undefined;
   if (!mayWait || seen.archiving.length > 0 || isPressed(seen)) return undefined;
-  const target = findTarget(spec, seen, now);
+  const target = findTarget(spec, newestRevision(seen.answers), seen.samples, now);
   // One try is enough, whatever becomes of it. Until it has begun, the run's lock would hold it up.
   const isEnough = (snapshot: Live<RaftSnapshot>) =>
     (snapshot.status?.startTime ?? snapshot.status?.completionTime ?? '') >= metadata.creationTimestamp ||

@@ -95,8 +95,8 @@ const WAIT_FOR_HISTORY_MS = 60_000;
 /** After this long, a gap in the archived changes is the lesser harm: the history would fill the cluster. */
 const WAIT_FOR_CHANGES_MS = 3_600_000;
 const LOOK_AGAIN_MS = 1_000;
-/** Writes that were under way when the alarm came leave a file below this share of its quota. */
-const AFTER_DELETIONS = 1.1;
+/** etcd keeps the last deletions until a write, which the alarm refuses. So any room counts if no more can be made. */
+const LAST_ROOM_PERCENT = 98;
 /** An urgent run waits no longer for a member, since the history cannot be compacted again until the run has ended. */
 const MAX_URGENT_WAIT_MS = 10_000;
 /** Begins the message of a member that an urgent run has skipped for that reason. */
@@ -135,16 +135,16 @@ export function weighsFreeSpace({ spec, status }: Pick<RaftCompaction, 'spec' | 
   return !status?.members?.some(({ result }) => result !== undefined);
 }
 
-function nearQuota({ live, quota: { bytes, bounds, raise }, status: run }: WorkInput): string | undefined {
+function nearQuota({ spec, live, samples, now, quota: { bytes, bounds, raise } }: WorkInput): string | undefined {
+  const { revision } = foremost(live).status;
+  const isSpent = deletesHistory(spec) ? findTarget(spec, revision, samples, now) === revision : isUrgent(spec);
+  const percent = isSpent && bounds === 'sizeBytes' ? LAST_ROOM_PERCENT : DISARM_BELOW_PERCENT;
   for (const { name, status } of live.present) {
     if (status.room?.isDiskFull) return describeFullVolumes([name]);
     if (isHeapFull(status))
       return `${name} uses more than ${DISARM_BELOW_PERCENT} % of its limit on versions: delete keys, keep fewer old revisions, or raise ${MORE_HEAP}`;
     const quota = status.quotaBytes ?? bytes;
-    if (quota < 0 || status[bounds] <= (quota / 100) * DISARM_BELOW_PERCENT) continue;
-    // Only deletions take a file far beyond its quota. etcd keeps the last ones until a write, which the alarm refuses.
-    const { sizeBytesBefore = 0 } = run.members?.find((member) => member.name === name) ?? {};
-    if (status.sizeBytes < quota && sizeBytesBefore > quota * AFTER_DELETIONS && bounds === 'sizeBytes') continue;
+    if (quota < 0 || status[bounds] <= (quota / 100) * percent) continue;
     const cure = `delete keys, keep fewer old revisions, defragment, or ${raise}`;
     return `${name} uses ${formatSize(status[bounds])}, more than ${DISARM_BELOW_PERCENT} % of its quota: ${cure}`;
   }
@@ -155,10 +155,15 @@ function settling(message: string): CompactionWork {
   return { kind: 'wait', reason: 'Settling', message, waitMs: LOOK_AGAIN_MS };
 }
 
-export type Kept = Pick<RaftCompactionSpec, 'keepRevisions' | 'keepSeconds'>;
+type Kept = Pick<RaftCompactionSpec, 'keepRevisions' | 'keepSeconds'>;
 
-/** Up to which revision a cluster is compacted that has reached `revision`. */
-export function chooseRevision(spec: Kept, revision: number, samples: Samples, now: Date): CompactionWork {
+/** Up to which revision a cluster may be compacted now that has reached `revision`. 0: not at all. */
+export function findTarget(kept: Kept, revision: number, samples: Samples, now: Date): number {
+  const work = deletesHistory(kept) ? chooseRevision(kept, revision, samples, now) : undefined;
+  return (work?.kind === 'compact' && work.revision) || 0;
+}
+
+function chooseRevision(spec: Kept, revision: number, samples: Samples, now: Date): CompactionWork {
   if (spec.keepRevisions !== undefined) {
     const target = revision - spec.keepRevisions;
     if (target <= 1)

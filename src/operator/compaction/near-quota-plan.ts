@@ -31,7 +31,7 @@ import {
 import { formatSize } from '../resources/words/units.ts';
 import { hashOf } from '../runtime/manifests.ts';
 import { hasEnded, raiseOf } from './compaction-plan.ts';
-import { type Archiving, chooseRevision, findSlowest, type Kept, sumDefragmentingMs } from './compaction-work.ts';
+import { type Archiving, findSlowest, findTarget, sumDefragmentingMs } from './compaction-work.ts';
 import type { Samples } from './revision-history.ts';
 
 type Answers = ReadonlyMap<string, MemberStatus>;
@@ -265,7 +265,8 @@ function isStale({ status }: RaftCompaction, answers: Answers, now: Date): boole
   return msSince(completionTime, now) < (showsOldSize ? MAX_STALE_MS : STALE_MS);
 }
 
-const newestRevision = (answers: Answers): number => Math.max(...[...answers.values()].map(({ revision }) => revision));
+export const newestRevision = (answers: Answers): number =>
+  Math.max(...answers.values().map(({ revision }) => revision));
 
 const findCompacted = (answers: Answers): number =>
   Math.max(...answers.values().map(({ compactRevision = 0 }) => compactRevision));
@@ -273,16 +274,10 @@ const findCompacted = (answers: Answers): number =>
 const findOwnCompacted = (compactions: readonly RaftCompaction[]): number =>
   Math.max(0, ...compactions.map(({ status }) => status?.compactedRevision ?? 0));
 
-/** The revision up to which a compaction is allowed now. 0: none. */
-export function findTarget(kept: Kept, { answers, samples }: Pick<SpaceObserved, 'answers' | 'samples'>, now: Date): number {
-  const work = deletesHistory(kept) ? chooseRevision(kept, newestRevision(answers), samples, now) : undefined;
-  return (work?.kind === 'compact' && work.revision) || 0;
-}
-
 /** While this stays the same, another run would free nothing, and end no alarm. */
 function hashRemovable(observed: SpaceObserved, fullest: MemberSpace | undefined, now: Date): string {
   const { cluster, answers, archiving, rule } = observed;
-  const target = findTarget(rule, observed, now);
+  const target = findTarget(rule, newestRevision(answers), observed.samples, now);
   const archived = findSlowest(isPressed(observed) ? [] : archiving, cluster.status?.clusterId)?.archived ?? target;
   const free = Math.max(
     ...[...answers.values()].map(({ sizeBytes, sizeInUseBytes }) => 100 - (100 * sizeInUseBytes) / sizeBytes),
@@ -347,7 +342,8 @@ function explainPressure(
   const shortOfSpace = [...answers].flatMap(([name, { room }]) => (room?.isDiskFull ? name : []));
   if (shortOfSpace.length > 0) return describeBlocked(describeFullVolumes(shortOfSpace));
   const slowest = findSlowest(archiving, cluster.status?.clusterId);
-  if (!isPressed(observed) && slowest && slowest.archived < findTarget(rule, observed, now))
+  const newest = newestRevision(answers);
+  if (!isPressed(observed) && slowest && slowest.archived < findTarget(rule, newest, observed.samples, now))
     return describeBlocked(
       `RaftSnapshotPolicy "${slowest.policy}" has not archived all old changes: read its condition ChangesArchived. At ${MAX_SPARING_PERCENT} % of the quota they are compacted anyway`,
     );
@@ -372,7 +368,7 @@ function explainPressure(
   const [limit, raise] = fullest?.isOfHeap ? ['the heap', `raise ${MORE_HEAP}`] : ['the quota', raiseOf(cluster)];
   const oldest = Math.max(findCompacted(answers), findOwnCompacted(observed.compactions));
   return {
-    reason: isFull(answers) && oldest < newestRevision(answers) ? 'HistoryFillsQuota' : 'DataFillQuota',
+    reason: isFull(answers) && oldest < newest ? 'HistoryFillsQuota' : 'DataFillQuota',
     message: `a compaction has not freed enough: live keys, and the old revisions that must stay, fill ${limit}. Delete keys, ${cure}, or ${raise}`,
   };
 }

@@ -353,6 +353,8 @@ describe('compaction', () => {
       expect(one.heapBytes).toBeLessThan(full / 2);
       expect([one.sizeBytes, one.revision, hashOf(one)]).toEqual([0, revision, hash]);
       one.put(put(keyAt(7), 'back'));
+      // The names are still in the heap, so new keys must not take their room.
+      expect(one.heapBytes).toBeGreaterThan(5_000 * (128 + size));
       expect(one.history.since(revision, 9_999, 9_999).changes).toHaveLength(5_001);
       one.compact(revision + 1);
       while (one.sweep());

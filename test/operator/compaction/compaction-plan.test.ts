@@ -319,6 +319,18 @@ describe('the alarm NoSpace', () => {
     expect(compacted.trail.filter((what) => what === 'defragment')).toHaveLength(3);
   });
 
+  test.each([
+    [{ keepRevisions: 0 }, 'sizeBytes', true],
+    [{ urgentBecause: 'it is full' }, 'sizeBytes', true],
+    [{ keepRevisions: 1 }, 'sizeBytes', false],
+    [{}, 'sizeBytes', false],
+    [{ keepRevisions: 0 }, 'sizeInUseBytes', false],
+  ] as const)('ends at 94 %% only for an etcd that may hold deletions: %j, %s', (spec, quotaBounds, ends) => {
+    const run = new Run(spec, { 'c-1': { size: 120 * MiB, inUse: 120 * MiB } }, alarms);
+    run.more = { quotaBounds };
+    expect(run.toEnd().trail.includes('disarm')).toBe(ends);
+  });
+
   test('stays while a member is near its quota, with what to do', () => {
     const full = { size: 127 * MiB, inUse: 127 * MiB };
     const run = new Run({ keepRevisions: 0 }, { 'c-1': full }, alarms).toEnd();

@@ -118,6 +118,7 @@ test.concurrent('a full etcd whose members compact takes writes again', () =>
 test.concurrent.each([
   ['history', 'Etcd', ['--keep 0']],
   ['keys', 'Embedded', ['--keep 0', 'quotaBytes']],
+  ['compacted-keys', 'Embedded', ['quotaBytes']],
 ])('the printed commands cure a cluster that stays full of %s: %s', (what, type, cures) =>
   server.on(`full-${what}`, async (ground) => {
     const engine = { type, quotaBytes: QUOTA_BYTES };
@@ -129,8 +130,13 @@ test.concurrent.each([
       return client.put({ key: Buffer.from(name), value: Buffer.alloc(1 << 18) }).finally(() => client.close());
     };
     const fill = async () => {
-      for (let at = 0; at < 100; at++) await write(what === 'keys' ? `key-${at}` : 'again');
+      for (let at = 0; at < 100; at++) await write(what === 'history' ? 'again' : `key-${at}`);
     };
+    if (what === 'compacted-keys') {
+      await expect(fill()).rejects.toMatchObject({ code: 'ETCD_NO_SPACE' });
+      const client = connect();
+      await client.compact((await client.status()).header!.revision).finally(() => client.close());
+    }
     const plugin = join(import.meta.dirname, '../../../bin/raftsman');
     const reader = await Reader.of(server.kubeconfig, { 'kubectl raftsman': plugin });
     for (const cure of cures) {

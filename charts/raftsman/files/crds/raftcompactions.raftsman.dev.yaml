@@ -141,7 +141,7 @@ spec:
                       default: 67108864
                 disarm:
                   description: "Whether to end the alarm NoSpace, because of which writes are refused, once every member is below 90 % of
-                    its quota. After many deletions, etcd only needs to be below its quota. Default: true."
+                    its quota. For etcd without old revisions, 98 % are enough. Default: true."
                   type: boolean
                   default: true
                 urgentBecause:

@@ -111,8 +111,7 @@ export const full = defineTrouble({
     const futile = runs
       .filter((run) => run.kind === 'RaftCompaction')
       .filter(({ spec, status }) => deletesHistory(spec) && status?.disarmed === false)
-      .filter(({ status }) => status?.clusterId === clusterId && (status?.revision ?? 0) >= revision)
-      .sort((a, b) => Number(b.spec.keepRevisions === 0) - Number(a.spec.keepRevisions === 0))[0];
+      .find(({ status }) => status?.clusterId === clusterId && (status?.revision ?? 0) >= revision);
     if (futile === undefined || isBelowQuota(cluster)) return undefined;
     return {
       title: `It is full, and ${spaceTitles['DataFillQuota']}`,
@@ -158,6 +157,9 @@ export function explainFull(
   if (ofMembers === undefined || !isFull(cluster) || ofMembers.tells?.includes('alarmAwaitsMember')) return ofMembers;
   if (full.findFullVolume(cluster)) return ofMembers;
   const isOfCompaction = recorded?.about?.startsWith('RaftCompaction');
-  const cause = ofSpace ?? full.findFutileCompaction(cluster, runs) ?? (isOfCompaction ? recorded : undefined);
+  // `ofSpace` may still advise this very compaction.
+  const keptNothing = runs.filter((run) => run.kind === 'RaftCompaction' && run.spec.keepRevisions === 0);
+  const futile = (some: readonly Run[]) => full.findFutileCompaction(cluster, some);
+  const cause = futile(keptNothing) ?? ofSpace ?? futile(runs) ?? (isOfCompaction ? recorded : undefined);
   return cause ? full.because(cause, ofMembers) : ofMembers;
 }
