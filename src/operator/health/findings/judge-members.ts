@@ -86,6 +86,7 @@ function judgeWithMajority(
     return servesNoClient.describe(divergence?.title ?? obstacle?.title, absence);
   const unseen = membersUnseen.find(cluster, absence, patience);
   if (unseen) return unseen;
-  const isTrouble = isTrue(conditions, 'Degraded') || needsDisk || (obstacle && hasLasted(cluster, patience));
+  const isTrouble =
+    isTrue(conditions, 'Degraded') || needsDisk || ((known ?? obstacle) && hasLasted(cluster, patience));
   return isTrouble ? (known ?? notServing) : undefined;
 }
