@@ -155,7 +155,7 @@ test('live keys at the limit on versions lead to a command after which writes wo
     while (await add());
   };
   try {
-    for (const cure of ['--keep 0', '"memory":"512Mi"']) {
+    for (const cure of ['--keep 0', '"memory":"1024Mi"']) {
       const { status } = await cluster.until(`a command with ${cure}`, patienceMs, async (now) => {
         await expect(fill()).rejects.toMatchObject({ code: 'ETCD_NO_SPACE' });
         return now.status?.health?.command?.includes(cure) === true;

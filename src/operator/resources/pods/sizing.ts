@@ -39,7 +39,8 @@ const MAX_BUFFERED_BYTES = 128 * MIB;
 /** etcd keeps five files of 64 MB and allocates the next. The embedded engine keeps less. */
 const LOG_FILES_BYTES = 400 * MIB;
 
-/** Up to this limit, Node's heap gets half of the memory by itself. */
+/** Between these limits, Node's heap gets half of the memory by itself. Beyond them, its size stays the same. */
+const MIN_PLAIN_LIMIT_BYTES = 512 * MIB;
 const MAX_PLAIN_LIMIT_BYTES = 4096 * MIB;
 /** The heap gets half of the limit. The state may take 45 % of that, and is compacted from 80 % of its share on. */
 const LIMIT_PER_HEAP_BYTE = 1 / (0.5 * 0.45 * 0.8);
@@ -86,12 +87,13 @@ export function describeLimit({ engine, podTemplate }: NewClusterSpec, suggested
 
 /** The memory limit that doubles the heap. Undefined if the limit alone does not decide its size. */
 export function doubleHeap({ podTemplate }: NewClusterSpec): string | undefined {
-  const bytes = 2 * (quantity(podTemplate?.resources?.limits?.['memory'] ?? 0) ?? 0);
+  const limit = quantity(podTemplate?.resources?.limits?.['memory'] ?? 0);
+  const bytes = 2 * Math.max(limit ?? 0, MIN_PLAIN_LIMIT_BYTES);
   const options = podTemplate?.env?.find(({ name }) => name === 'NODE_OPTIONS')?.value ?? '';
   const follows = options.includes('--max-old-space-size')
     ? options.includes('-size-percentage')
     : bytes <= MAX_PLAIN_LIMIT_BYTES;
-  return bytes > 0 && follows ? `${Math.ceil(bytes / MIB)}Mi` : undefined;
+  return limit && follows ? `${Math.ceil(bytes / MIB)}Mi` : undefined;
 }
 
 /** A full quota, with the versions that exist if those are more than usual for it. */

@@ -74,7 +74,7 @@ test.each([
 });
 
 test.each([
-  ['256Mi', undefined, '512Mi'],
+  ['256Mi', undefined, '1024Mi'],
   ['2Gi', '--trace-gc', '4096Mi'],
   ['1G', undefined, '1908Mi'],
   ['4Gi', '--max-old-space-size-percentage=50', '8192Mi'],
