@@ -86,15 +86,4 @@ export class Leases {
   }
 }
 
-/** The same leases with all of their time left, in as many bytes. Throws as `decode` does, or a RangeError. */
-export function withWholeTime(encoded: Uint8Array): Uint8Array {
-  const leases = new Leases();
-  leases.decode(encoded);
-  for (const { id } of leases.values()) leases.checkpoint(id, 0);
-  // Spaces at the end change nothing in JSON.
-  const renewed = new Uint8Array(encoded.length).fill(0x20);
-  renewed.set(leases.encode() ?? encoded);
-  return renewed;
-}
-
 const isSeconds = (value: unknown): value is number => Number.isSafeInteger(value) && (value as number) >= 0;

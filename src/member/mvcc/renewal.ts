@@ -1,72 +1,83 @@
 /**
  * Makes a snapshot for a new cluster of another one's bytes while those are read. The records stay as they are; only
- * what comes before and after them is new. So the bytes can be written to disk while they are still being checked. The
- * new checksum is derived from the old one, so that the records are read only once.
+ * what comes before and after them is new. So the bytes can be written to disk while they are still being checked.
+ *
+ * The head tells of what follows the records, so it comes last. Zeros hold its place until then.
  */
 import { crc32c, followed } from '../../base/crc/crc32c.ts';
-import { withWholeTime } from './leases.ts';
-import { headOf, preambleBytes, sectionHead, trailerOf } from './snapshot.ts';
-import type { SnapshotHeader } from './types.ts';
+import { encodedSize, trailerBytes, writeRecordHead } from './encoding.ts';
+import { type Piece, type Restored, type RestoreOptions, Restorer } from './restore.ts';
+import { encodeJson, encodeSections, headOf, preambleBytes, trailerOf } from './snapshot.ts';
 
-/**
- * Chooses what is new in the header. Everything before its revision counts as compacted. `keepsLength`: no record
- * moves.
- */
-export type Renew = (
-  header: SnapshotHeader,
-) => Pick<SnapshotHeader, 'revision' | 'attachment'> & { readonly keepsLength?: boolean };
-
-/** The checksum at the very end, which covers everything before it. */
-const checksumBytes = 4;
-const SPACE = 0x20;
-
-export class Renewal {
-  readonly header: SnapshotHeader;
-  /** The parts before and after the records. */
-  #head: readonly Uint8Array[];
-  #tail: readonly Uint8Array[] = [];
-  /** The difference (XOR) between the new checksum and the old one that the part before the records causes. */
-  readonly #difference: number;
-
-  /** `head`: everything before the records of the old snapshot. */
-  constructor(old: SnapshotHeader, head: Uint8Array, format: number, renew: Renew) {
-    const { sizeBytes, ...kept } = old;
-    const { revision, attachment, keepsLength } = renew(old);
-    const described = { ...kept, revision, compactRevision: revision, attachment };
-    const text = new TextEncoder().encode(JSON.stringify(described));
-    const json = new Uint8Array(keepsLength ? head.length - preambleBytes : text.length).fill(SPACE);
-    json.set(text);
-    this.header = { ...described, sizeBytes: sizeBytes - head.length + preambleBytes + json.length };
-    const renewed = headOf(json, this.header.sizeBytes, format);
-    this.#head = [renewed];
-    const summed = sizeBytes - head.length - checksumBytes;
-    this.#difference = followed(crc32c(0, head) ^ crc32c(0, renewed), summed);
-  }
-
-  /**
-   * Call this after the last record. `crc` is the old checksum. Leases have their whole time again, so that their
-   * holders can find the new cluster.
-   */
-  end(sections: Map<string, Uint8Array>, crc: number): void {
-    const before = partsOf(sections);
-    const leases = sections.get('leases');
-    if (leases !== undefined) sections.set('leases', withWholeTime(leases));
-    const after = partsOf(sections);
-    const seal = (covered: Uint8Array) =>
-      crc ^ this.#difference ^ sumOf([...before, covered]) ^ sumOf([...after, covered]);
-    this.#tail = [...after, trailerOf(this.header.records, seal)];
-  }
-
-  /** The parts that have become known since the last call. */
-  take(): { readonly head: readonly Uint8Array[]; readonly tail: readonly Uint8Array[] } {
-    const head = this.#head;
-    const tail = this.#tail;
-    this.#head = this.#tail = [];
-    return { head, tail };
-  }
+export interface Renewal<Given> extends Pick<RestoreOptions, 'values' | 'stored'> {
+  /** At least what `measureHead` gives. */
+  readonly headBytes: number;
+  readonly attachment: unknown;
+  /** Gets the verified state, and returns the new sections. It may change revisions and leases, and delete keys. */
+  readonly amend: (old: Restored) => Restored['sections'];
+  /** Gets the new snapshot in its order. `piece`: the bytes are all of this piece. */
+  readonly write: (bytes: Uint8Array, piece?: Given) => Promise<void>;
 }
 
-const partsOf = (sections: ReadonlyMap<string, Uint8Array>): Uint8Array[] =>
-  [...sections].flatMap(([name, bytes]) => [sectionHead(name, bytes.length), bytes]);
+export interface Renewed extends Restored {
+  /** Replaces the zeros that were written first. */
+  readonly head: Uint8Array;
+  /** What was written after the old records. */
+  readonly tail: Uint8Array;
+}
 
-const sumOf = (parts: readonly Uint8Array[]): number => parts.reduce((crc, part) => crc32c(crc, part), 0);
+/** For the header's other fields, with the longest numbers. */
+const fieldsBytes = 256;
+const SPACE = 0x20;
+
+export const measureHead = (attachment: unknown): number =>
+  preambleBytes + fieldsBytes + encodeJson({ attachment }).length;
+
+/** Fails as `Restorer` does. */
+export async function renewStore<Given extends Piece>(
+  pieces: AsyncIterable<Given>,
+  { headBytes, attachment, amend, write, ...options }: Renewal<Given>,
+): Promise<Renewed> {
+  const restorer = new Restorer({ ...options, isAlone: true, headBytes });
+  const add: typeof write = (bytes, piece) => {
+    restorer.file?.append(bytes);
+    return write(bytes, piece);
+  };
+  await add(new Uint8Array(headBytes));
+  const copied = { bytes: 0, crc: 0 };
+  for await (const piece of pieces) {
+    restorer.write(piece);
+    const records = restorer.findRecords(piece.bytes);
+    const isWhole = records.length === piece.bytes.length;
+    copied.crc = isWhole ? followed(copied.crc, records.length) ^ piece.crc32c : crc32c(copied.crc, records);
+    copied.bytes += records.length;
+    await add(records, isWhole ? piece : undefined);
+  }
+  const old = restorer.finish();
+  const { store } = old;
+  const sections = amend(old);
+  const deletions = store.history.since(old.header.revision + 1, Infinity, Infinity).changes;
+  const beside = encodeSections({ ...Object.fromEntries(sections), leases: store.leases.encode() });
+  const sizes = [...deletions.map(encodedSize), ...beside.map(({ length }) => length)];
+  const tail = new Uint8Array(sizes.reduce((sum, size) => sum + size, trailerBytes));
+  let filled = deletions.reduce((at, deletion) => writeRecordHead(tail, at, deletion), 0);
+  for (const part of beside) {
+    tail.set(part, filled);
+    filled += part.length;
+  }
+
+  const { revision, compactRevision, keys } = store;
+  const { index, term } = old.header;
+  const records = old.header.records + deletions.length;
+  const described = { index, term, revision, compactRevision, keys, records, attachment };
+  const sizeBytes = headBytes + copied.bytes + tail.length;
+  // Spaces at the end change nothing in JSON.
+  const json = new Uint8Array(headBytes - preambleBytes).fill(SPACE);
+  json.set(encodeJson(described));
+  const head = headOf(json, sizeBytes, beside);
+  const crc = crc32c(followed(crc32c(0, head), copied.bytes) ^ copied.crc, tail, 0, filled);
+  tail.set(trailerOf(records, crc), filled);
+  await add(tail);
+  restorer.file?.fillHead(head);
+  return { store, header: { ...described, sizeBytes }, sections, head, tail };
+}

@@ -1,7 +1,6 @@
 /** Reads a snapshot back from pieces of any size, and returns a store only if every byte is right. */
 import { crc32c, followed } from '../../base/crc/crc32c.ts';
 import { recordMarker, sectionMarker, trailerBytes, trailerMarker } from './encoding.ts';
-import { type Renew, Renewal } from './renewal.ts';
 import { type SnapshotFile, SnapshotSlabs, type ValueFile, type ValuePlace } from './slabs.ts';
 import { formatVersions, magic, maxHeaderBytes, preambleBytes } from './snapshot.ts';
 import { MvccStore } from './store.ts';
@@ -44,12 +43,12 @@ function keyOf(bytes: Uint8Array): string {
 export interface RestoreOptions {
   /** The process does nothing else meanwhile, and may be stalled. */
   readonly isAlone?: boolean;
-  /** Makes the state that of a new cluster, whose snapshot `renewed` gives. */
-  readonly renew?: Renew;
+  /** The records are copied to another snapshot, after a head of this length. The caller appends that one to `file`. */
+  readonly headBytes?: number;
   /** Takes the values while they are read. Absent: all stay in memory. */
   readonly values?: ValueFile | undefined;
   /**
-   * The snapshot's file; with `renew`, the one that gets the new snapshot. A large state then leaves its values there.
+   * The snapshot's file; with `headBytes`, that of the other one. A large state then leaves its values there.
    * `from`: its path until it is renamed.
    */
   readonly stored?: { readonly path: string; readonly size: number; readonly from?: string | undefined };
@@ -69,9 +68,9 @@ const checksumBytes = 4;
 
 export class Restorer {
   readonly #store = new MvccStore();
-  readonly #renew: Renew | undefined;
-  #renewal: Renewal | undefined;
-  readonly #file: SnapshotFile | undefined;
+  readonly #headBytes: number | undefined;
+  /** Undefined if all values are copied out of the snapshot. */
+  readonly file: SnapshotFile | undefined;
   readonly #places: SnapshotSlabs | undefined;
   /**
    * Holds the beginning of a record that ends in a later piece. One buffer for all of them: new ones would make the
@@ -90,7 +89,7 @@ export class Restorer {
   /** Checksum of the bytes so far, as far as the checksum at the end covers them. */
   #crc = 0;
   /** Where the records begin and end in the snapshot. */
-  readonly #records = { from: 0, to: Number.POSITIVE_INFINITY, count: 0 };
+  readonly #records = { from: Number.POSITIVE_INFINITY, to: Number.POSITIVE_INFINITY, count: 0 };
   #phase: 'header' | 'records' | 'padding' = 'header';
   #header: SnapshotHeader | undefined;
   readonly #sections = new Map<string, Uint8Array>();
@@ -99,12 +98,12 @@ export class Restorer {
   #lastMain = 0;
   #lastSub = -1;
 
-  constructor({ isAlone = false, renew, values, stored }: RestoreOptions = {}) {
+  constructor({ isAlone = false, headBytes, values, stored }: RestoreOptions = {}) {
     if (values && stored && stored.size > values.keptBytes)
-      this.#file = values.adopt(stored.path, stored.size, stored.from);
-    this.#places = this.#file && new SnapshotSlabs(this.#file);
+      this.file = values.adopt(stored.path, stored.size, stored.from);
+    this.#places = this.file && new SnapshotSlabs(this.file);
     this.#store.leaveValuesTo(values);
-    this.#renew = renew;
+    this.#headBytes = headBytes;
     if (isAlone) this.#store.restoreUnsorted();
   }
 
@@ -114,7 +113,7 @@ export class Restorer {
    */
   write(piece: Uint8Array | Piece): void {
     const [chunk, crc] = piece instanceof Uint8Array ? [piece, undefined] : [piece.bytes, piece.crc32c];
-    if (this.#renew === undefined) this.#file?.append(chunk);
+    if (this.#headBytes === undefined) this.file?.append(chunk);
     let at = 0;
     while (at < chunk.length && this.#phase === 'header') at = this.#read(chunk, at);
     // The checksum does not cover the last bytes, and only the header tells where those begin.
@@ -124,19 +123,15 @@ export class Restorer {
     if (this.#phase === 'padding') this.#pad(chunk.subarray(at));
   }
 
-  /**
-   * The part of the new cluster's snapshot that became known with the last piece: the piece itself, if it holds only
-   * records. Valid for as long as the piece is.
-   */
-  renewed<Given extends Uint8Array | Piece>(piece: Given): readonly (Given | Uint8Array)[] {
-    if (this.#renewal === undefined) return [];
-    const bytes = piece instanceof Uint8Array ? piece : piece.bytes;
-    const base = this.#received - bytes.length;
-    const from = Math.max(0, this.#records.from - base);
-    const to = Math.min(bytes.length, this.#records.to - base);
-    const { head, tail } = this.#renewal.take();
-    for (const part of [...head, bytes.subarray(from, Math.max(from, to)), ...tail]) this.#file?.append(part);
-    return [...head, ...(to - from === bytes.length ? [piece] : to > from ? [bytes.subarray(from, to)] : []), ...tail];
+  /** Not verified before `finish`. */
+  get header(): SnapshotHeader | undefined {
+    return this.#header;
+  }
+
+  /** The part of the last piece that holds records. */
+  findRecords(piece: Uint8Array): Uint8Array {
+    const base = this.#received - piece.length;
+    return piece.subarray(Math.max(0, this.#records.from - base), Math.max(0, this.#records.to - base));
   }
 
   /** The verified state. Throws `MVCC_SNAPSHOT_TRUNCATED` if bytes are missing. */
@@ -149,13 +144,13 @@ export class Restorer {
         }: use another snapshot or archive`,
       );
     }
-    return { store: this.#store, header: this.#renewal?.header ?? this.#header, sections: this.#sections };
+    return { store: this.#store, header: this.#header, sections: this.#sections };
   }
 
   /** Call this if the state is not used after all. */
   async abandon(): Promise<void> {
     this.#store.leaveValuesTo(undefined);
-    await this.#file?.close();
+    await this.file?.close();
   }
 
   #sum(chunk: Uint8Array, known: number | undefined): void {
@@ -251,8 +246,6 @@ export class Restorer {
     this.#at = preambleBytes + length;
     this.#phase = 'records';
     this.#records.from = this.#at;
-    if (this.#renew !== undefined)
-      this.#renewal = new Renewal(this.#header, bytes.subarray(0, this.#at), version, this.#renew);
   }
 
   #readHeader(json: Uint8Array): SnapshotHeader {
@@ -352,8 +345,7 @@ export class Restorer {
   /** Where the file has the value that was read last. */
   #placeOf({ length }: Uint8Array): ValuePlace | undefined {
     if (length === 0) return undefined;
-    // The new header has another length, and nothing else has.
-    const shift = this.#renewal ? this.#renewal.header.sizeBytes - this.#size : 0;
+    const shift = this.#headBytes === undefined ? 0 : this.#headBytes - this.#records.from;
     return this.#places?.placeOf(this.#base + this.#at - length + shift, length);
   }
 
@@ -362,8 +354,7 @@ export class Restorer {
     const fields = new DataView(this.#bytes.buffer, this.#bytes.byteOffset + this.#at, trailerBytes - 1);
     const crc = fields.getUint32(8, true);
     if (crc !== this.#crc) this.#fail('the checksum is not that of the bytes');
-    const { records, keys } = this.#header!;
-    const { revision, compactRevision } = this.#renewal?.header ?? this.#header!;
+    const { records, keys, revision, compactRevision } = this.#header!;
     const { count } = this.#records;
     if (fields.getBigUint64(0, true) !== BigInt(count) || count !== records) {
       this.#fail(`${count} records instead of ${records}`);
@@ -373,13 +364,12 @@ export class Restorer {
     if (this.#store.keys !== keys) this.#fail(`${this.#store.keys} keys instead of ${keys}`);
     this.#store.restoreRevisions(revision, compactRevision);
     this.#store.sortRestored();
-    this.#restoreLeases(crc);
+    this.#restoreLeases();
     this.#phase = 'padding';
   }
 
-  #restoreLeases(crc: number): void {
+  #restoreLeases(): void {
     try {
-      this.#renewal?.end(this.#sections, crc);
       const leases = this.#sections.get('leases');
       if (leases === undefined) return;
       this.#sections.delete('leases');
@@ -401,7 +391,7 @@ export class Restorer {
 /** Reads a whole snapshot. Fails as `Restorer` does. */
 export async function restoreStore(
   pieces: AsyncIterable<Uint8Array | Piece> | Iterable<Uint8Array | Piece>,
-  options?: Omit<RestoreOptions, 'renew'>,
+  options?: Omit<RestoreOptions, 'headBytes'>,
 ): Promise<Restored> {
   const restorer = new Restorer(options);
   try {
@@ -411,20 +401,4 @@ export async function restoreStore(
     await restorer.abandon();
     throw error;
   }
-}
-
-/**
- * Reads a whole snapshot while it yields that of a new cluster, mostly in the same pieces. Fails as `Restorer` does.
- */
-export async function* renewStore<Given extends Uint8Array | Piece>(
-  pieces: AsyncIterable<Given>,
-  renew: Renew,
-  options?: Pick<RestoreOptions, 'values' | 'stored'>,
-): AsyncGenerator<Given | Uint8Array, Restored, undefined> {
-  const restorer = new Restorer({ ...options, isAlone: true, renew });
-  for await (const piece of pieces) {
-    restorer.write(piece);
-    yield* restorer.renewed(piece);
-  }
-  return restorer.finish();
 }

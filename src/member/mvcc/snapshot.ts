@@ -46,10 +46,8 @@ export function takeSnapshot(
   const view = history.view();
   const { index, term, attachment } = options;
   const described = { index, term, ...state, records: view.count, attachment };
-  const json = new TextEncoder().encode(JSON.stringify(described));
-  const sections = Object.entries(options.sections ?? {}).flatMap(([name, bytes]) =>
-    bytes === undefined ? [] : [sectionHead(name, bytes.length), bytes],
-  );
+  const json = encodeJson(described);
+  const sections = encodeSections(options.sections);
   const beside = sections.reduce((sum, { length }) => sum + length, 0);
   const sizeBytes = preambleBytes + json.length + view.bytes + beside + trailerBytes;
   const header: SnapshotHeader = { ...described, sizeBytes };
@@ -79,7 +77,12 @@ export function takeSnapshot(
   };
 }
 
-export function sectionHead(name: string, length: number): Uint8Array {
+export const encodeJson = (header: object): Uint8Array => new TextEncoder().encode(JSON.stringify(header));
+
+export const encodeSections = (sections: SnapshotOptions['sections'] = {}): Uint8Array[] =>
+  Object.entries(sections).flatMap(([name, bytes]) => (bytes ? [sectionHead(name, bytes.length), bytes] : []));
+
+function sectionHead(name: string, length: number): Uint8Array {
   const bytes = new Uint8Array(1 + varintSize(name.length) + name.length + varintSize(length));
   bytes[0] = sectionMarker;
   writeVarint(bytes, writeKey(bytes, writeVarint(bytes, 1, name.length), name), length);
@@ -99,24 +102,24 @@ export function headerIn(head: Uint8Array): Omit<SnapshotHeader, 'sizeBytes'> | 
 }
 
 /** Everything before the records; `json` is the header. */
-export function headOf(json: Uint8Array, sizeBytes: number, format: number): Uint8Array {
+export function headOf(json: Uint8Array, sizeBytes: number, sections: readonly Uint8Array[]): Uint8Array {
   const head = new Uint8Array(preambleBytes + json.length);
   head.set(magic);
   const fields = new DataView(head.buffer);
-  fields.setUint8(8, format);
+  fields.setUint8(8, sections.length > 0 ? formatVersions.withSections : formatVersions.plain);
   fields.setBigUint64(9, BigInt(sizeBytes), true);
   fields.setUint32(headerLengthAt, json.length, true);
   head.set(json, preambleBytes);
   return head;
 }
 
-/** `seal` gets the trailer's own bytes, and returns the checksum of everything up to their end. */
-export function trailerOf(records: number, seal: (covered: Uint8Array) => number): Uint8Array {
+/** `crc`: the checksum of everything before it. */
+export function trailerOf(records: number, crc: number): Uint8Array {
   const trailer = new Uint8Array(trailerBytes);
   const fields = new DataView(trailer.buffer);
   fields.setUint8(0, trailerMarker);
   fields.setBigUint64(1, BigInt(records), true);
-  fields.setUint32(9, seal(trailer.subarray(0, 9)), true);
+  fields.setUint32(9, crc32c(crc, trailer, 0, 9), true);
   return trailer;
 }
 
@@ -163,8 +166,7 @@ function* slices(
     }
   }
 
-  const format = sections.length > 0 ? formatVersions.withSections : formatVersions.plain;
-  yield* copy(headOf(json, header.sizeBytes, format));
+  yield* copy(headOf(json, header.sizeBytes, sections));
 
   for (const change of changesOf(view)) {
     const load = reader.planLoad(change);
@@ -187,11 +189,7 @@ function* slices(
   for (const bytes of sections) yield* copy(bytes);
 
   if (used + trailerBytes > sliceBytes) yield seal();
-  crc = crc32c(crc, slice, 0, used);
-  slice.set(
-    trailerOf(header.records, (covered) => crc32c(crc, covered)),
-    used,
-  );
+  slice.set(trailerOf(header.records, crc32c(crc, slice, 0, used)), used);
   used += trailerBytes;
   yield slice.subarray(0, used);
 }

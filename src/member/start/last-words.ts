@@ -4,7 +4,7 @@
  */
 
 import { NodeError } from '../flags/node-error.ts';
-import { renewStore } from '../mvcc/restore.ts';
+import { Restorer } from '../mvcc/restore.ts';
 import type { SnapshotHeader } from '../mvcc/types.ts';
 import { type AlarmAction, Alarms } from '../state/alarms.ts';
 import { decodeEntry, type KvEntry, type KvEntryKind } from '../state/kv-entries.ts';
@@ -15,7 +15,7 @@ import { readLog } from '../storage/replay.ts';
 import { damagedLog } from '../storage/settle-data.ts';
 import { FolderSnapshotStore } from '../storage/snapshots.ts';
 import { isSystemFailure, StorageError, WalCorruptError } from '../storage/storage-errors.ts';
-import type { WalContents } from '../storage/storage-types.ts';
+import type { UncheckedSnapshot, WalContents } from '../storage/storage-types.ts';
 import { existsOnDisk } from './bootstrap.ts';
 
 /** Entries that may change keys. */
@@ -104,19 +104,18 @@ export async function isDisarmed(paths: DataPaths): Promise<boolean> {
 async function readOutline(paths: DataPaths): Promise<{ header: SnapshotHeader | undefined; later: KvEntry[] }> {
   const { contents } = await readLog(realDisk, paths.wal);
   const snapshot = await newestSnapshot(paths, contents);
-  let header: SnapshotHeader | undefined;
-  if (snapshot !== undefined) {
-    const pieces = piecesHere({ path: snapshot.path, size: snapshot.meta.size, form: 'snapshot' });
-    const reading = renewStore(pieces, (found) => {
-      header = found;
-      return found;
-    });
-    // Its header is in the first piece.
-    await reading.next();
-    await reading.return(undefined as never);
-  }
+  const header = snapshot && (await readHeader(snapshot));
   const later = contents.entries.flatMap((entry) =>
     entry.index > (header?.index ?? 0) && entry.kind === 'normal' ? [decodeEntry(entry.index, entry.data)] : [],
   );
   return { header, later };
+}
+
+async function readHeader({ path, meta }: UncheckedSnapshot): Promise<SnapshotHeader> {
+  const restorer = new Restorer();
+  for await (const piece of piecesHere({ path, size: meta.size, form: 'snapshot' })) {
+    restorer.write(piece);
+    if (restorer.header) return restorer.header;
+  }
+  return restorer.finish().header;
 }

@@ -35,6 +35,7 @@ import { startOrderOf } from './choose-data.ts';
 import { divergedMember, markDiverged } from './diverged-member.ts';
 import { answerJoin, lostMember, removedMember } from './join.ts';
 import { type OpenedMember, openMember } from './open-member.ts';
+import { writeShutNote } from './shut-note.ts';
 
 /**
  * How long calls may still take when the member stops. `shut`: all members stop to get other data, and clients wait for
@@ -277,9 +278,14 @@ export class RunningMember {
     this.#driver.reads.failAll(etcdError('ETCD_STOPPED'));
     await this.#transport.close();
     for (const certificates of Object.values(this.#certificates)) certificates?.stop();
-    await this.#opened.wal.close();
+    const { wal, paths, keyValues, lock } = this.#opened;
+    await wal.close();
+    if (keyValues.alarms.isShut)
+      await writeShutNote(paths, keyValues, realDisk).catch((error: unknown) =>
+        this.#log.warn('could not note the users and leases, so a restore takes longer', { error }),
+      );
     await this.#values.close();
-    this.#opened.lock.release();
+    lock.release();
   }
 
   async #serve(metrics: NodeMetrics): Promise<void> {

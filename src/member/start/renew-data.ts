@@ -14,11 +14,12 @@ import type { UsersView } from '../state/users/users.ts';
 import { type DataPaths, dataPaths } from '../storage/data-dir.ts';
 import { realDisk } from '../storage/disk.ts';
 import { findGivenUp, findPresentUsers, lacksPresentUsers } from '../storage/given-up-data.ts';
-import { embeddedFolders, markLineage } from '../storage/lineage-folders.ts';
+import { describeFailure, embeddedFolders, markLineage } from '../storage/lineage-folders.ts';
 import { type DataOptions, fillDataDir, fillFirst, type OpenedData, readDataDir } from './bootstrap.ts';
 import type { MemberFiles } from './choose-data.ts';
 import { applyAll } from './force-new-cluster.ts';
 import { damagedData, isDisarmed, readLastRevision, readLogEnd } from './last-words.ts';
+import { type Replaced, readShutNote } from './shut-note.ts';
 
 /** The same for all members, and not the last entry of any: those differ. */
 const first = { index: 1, term: 1 } as const;
@@ -156,22 +157,31 @@ async function readReplaced(
   readonly living?: KeysByLease | undefined;
   readonly present?: UsersView | undefined;
 }> {
-  const place = [embeddedFolders(root), open.options.lineage!, from, open.ground?.disk ?? realDisk] as const;
+  const disk = open.ground?.disk ?? realDisk;
+  const place = [embeddedFolders(root), open.options.lineage!, from, disk] as const;
   const withUsers = await findPresentUsers(...place);
   const folder = withUsers ?? (open.options.lineage!.endsLeases ? undefined : await findGivenUp(...place));
   if (folder === undefined) return {};
-  await using values = open.values?.openScratch();
+  const paths = dataPaths(root, folder);
   try {
-    const { store, users, alarms } = (await readOld(dataPaths(root, folder), { ...open, values })).keyValues;
-    if (withUsers && !alarms.isShut) throw new Error(notShutWords);
-    const givenUp = readKeysByLease(store);
-    return { givenUp, living: alarms.isShut ? givenUp : undefined, present: withUsers ? users : undefined };
+    const { users, leases, isShut } = await readShutNote(paths, disk).catch((error: unknown) => {
+      open.log.info('reads the data that are given up, for their users and leases', { reason: describeFailure(error) });
+      return loadReplaced(paths, open);
+    });
+    if (withUsers && !isShut) throw new Error(notShutWords);
+    return { givenUp: leases, living: isShut ? leases : undefined, present: withUsers ? users : undefined };
   } catch (error) {
     if (withUsers) throw lacksPresentUsers(error);
     // Damage may be the reason for the restore. The other members mark the leases.
     open.log.warn('cannot read the leases of the data that are given up', { folder, error });
     return {};
   }
+}
+
+async function loadReplaced(paths: DataPaths, open: DataOptions): Promise<Replaced> {
+  await using values = open.values?.openScratch();
+  const { store, users, alarms } = (await readOld(paths, { ...open, values })).keyValues;
+  return { users, leases: readKeysByLease(store), isShut: alarms.isShut };
 }
 
 function unfit({ keyValues }: OpenedData, until: number): string | undefined {

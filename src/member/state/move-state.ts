@@ -8,59 +8,49 @@ import { dirname, join } from 'node:path';
 import { deserialize, serialize } from 'node:v8';
 import { readAt } from '../../archives/format/file.ts';
 import { writeAll } from '../../base/durable-files.ts';
-import { headerIn, headerLengthAt, preambleBytes } from '../mvcc/snapshot.ts';
-
-/** For a raised revision, and the same as the compacted one. */
-const MORE_DIGITS = 32;
+import type { Renewed } from '../mvcc/renewal.ts';
+import { headerLengthAt, preambleBytes } from '../mvcc/snapshot.ts';
 
 /** What `moveBack` needs. It is not synced: after a loss of power, the init container fetches the file again. */
 interface Undo {
   /** The folder of snapshots, in the data directory that is not complete yet. */
   readonly snapshots: string;
-  /** The bytes that are replaced or cut off, by their position. */
+  /** The bytes that are replaced or cut off, by their position. The last of them end the file. */
   readonly original: ReadonlyMap<number, Uint8Array>;
 }
 
 export const undoPathOf = (fetched: string): string => `${fetched}.undo`;
 
-/** Whether a header with this attachment fits where the file has its own. */
-export async function fitsHeader(path: string, attachment: unknown): Promise<boolean> {
+/** How many bytes precede the records of this state. */
+export async function readHeadBytes(path: string): Promise<number> {
   await using file = await open(path);
-  const length = Buffer.from(await readAt(file, 0, preambleBytes)).readUInt32LE(headerLengthAt);
-  const fields = headerIn(await readAt(file, 0, preambleBytes + length));
-  return Buffer.byteLength(JSON.stringify({ ...fields, attachment })) + MORE_DIGITS <= length;
+  return preambleBytes + Buffer.from(await readAt(file, 0, preambleBytes)).readUInt32LE(headerLengthAt);
 }
 
 /**
- * `renew` reads and verifies the file, and gives `take` each piece of the new snapshot. The file stays as it is until
- * that has succeeded, so a member that is killed meanwhile can start again with it.
+ * `renew` reads and verifies the file. The file stays as it is until that has succeeded, so a member that is killed
+ * meanwhile can start again with it. The caller writes the head.
  */
-export async function moveState<T>(
-  from: string,
-  to: string,
-  renew: (take: (piece: Uint8Array, isUnchanged: boolean) => void) => Promise<T>,
-): Promise<T> {
+export async function moveState(from: string, to: string, renew: () => Promise<Renewed>): Promise<Renewed> {
   await using file = await open(from, 'r+');
   const syncing = file.datasync();
   syncing.catch(() => {});
-  const changed = new Map<number, Uint8Array>();
-  let size = 0;
-  const result = await renew((piece, isUnchanged) => {
-    if (!isUnchanged) changed.set(size, Buffer.from(piece));
-    size += piece.length;
-  });
+  const renewed = await renew();
   await syncing;
-  const original = new Map([[size, await readAt(file, size, (await file.stat()).size - size)]]);
-  for (const [position, { length }] of changed) original.set(position, await readAt(file, position, length));
-  await writeFile(undoPathOf(from), serialize({ snapshots: dirname(dirname(to)), original } satisfies Undo), {
-    mode: 0o600,
-  });
+  const { head, tail, header } = renewed;
+  const tailAt = header.sizeBytes - tail.length;
+  const original = new Map([
+    [0, await readAt(file, 0, head.length)],
+    [tailAt, await readAt(file, tailAt, (await file.stat()).size - tailAt)],
+  ]);
+  const undo: Undo = { snapshots: dirname(dirname(to)), original };
+  await writeFile(undoPathOf(from), serialize(undo), { mode: 0o600 });
   // Renamed first: a changed file must never pass for the fetched one.
   await rename(from, to);
-  for (const [position, bytes] of changed) await writeAll(file, bytes, position);
-  await file.truncate(size);
+  await writeAll(file, tail, tailAt);
+  await file.truncate(header.sizeBytes);
   await file.sync();
-  return result;
+  return renewed;
 }
 
 /**
@@ -77,6 +67,7 @@ export async function moveBack(fetched: string): Promise<void> {
   const moved = join(undo.snapshots, found);
   await using file = await open(moved, 'r+');
   for (const [position, bytes] of undo.original) await writeAll(file, bytes, position);
+  await file.truncate(Math.max(...undo.original.entries().map(([position, { length }]) => position + length)));
   await rename(moved, fetched);
   await rm(undoPathOf(fetched));
 }

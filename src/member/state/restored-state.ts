@@ -19,13 +19,14 @@ import type { ArchiveMeta, TakenFacts } from '../../archives/format/types.ts';
 import { writeAll } from '../../base/durable-files.ts';
 import type { EndedLeases } from '../../base/lineage.ts';
 import { isSealed } from '../../etcd/maintenance-stream.ts';
-import { type Restored, renewStore, restoreStore } from '../mvcc/restore.ts';
+import { measureHead, type Renewed, renewStore } from '../mvcc/renewal.ts';
+import { type Restored, restoreStore } from '../mvcc/restore.ts';
 import type { Snapshot, SnapshotHeader } from '../mvcc/types.ts';
 import type { ValueFile } from '../storage/value-file.ts';
 import { type EndLeases, readKeysByLease } from './end-leases.ts';
-import { fitsHeader, moveState } from './move-state.ts';
+import { moveState, readHeadBytes } from './move-state.ts';
 import { savedMetaOf, verifySeal } from './saved-state.ts';
-import { piecesOf, type StatePiece } from './state-pieces.ts';
+import { piecesOf } from './state-pieces.ts';
 import { Users } from './users/users.ts';
 
 export interface Taking {
@@ -66,7 +67,10 @@ export interface Taking {
   readonly count: (piece: Uint8Array, crc64?: bigint) => void;
 }
 
-export type FirstState = Restored & EndedLeases;
+type Changes = Omit<Taking, 'archive' | 'aside' | 'count'>;
+
+/** `head`: zeros were written in its place. */
+export type FirstState = Restored & EndedLeases & Partial<Pick<Renewed, 'head'>>;
 
 /**
  * `meta`: what the archive says about its state. The file may have been replaced since it was read, so the state is
@@ -94,11 +98,10 @@ export async function readArchiveMeta(archive: string): Promise<SaidMeta> {
 const bytesOf = (archive: string) => createReadStream(archive, { highWaterMark: readBytes });
 
 async function takeOurs(meta: SaidMeta, facts: TakenFacts, taking: Taking) {
-  const { archive, attachment, until, revision, values, path, isVerified } = taking;
+  const { archive, attachment, until, values, path, isVerified } = taking;
   const form = meta.isSaved !== true ? 'archive' : isSealed(meta.size) ? 'stream' : 'snapshot';
   const pieces = piecesOf({ path: archive, size: meta.size, form, isVerified });
-  const isChanged = (taking.leaseLimit ?? taking.endLeases ?? taking.users ?? taking.rootHash) !== undefined;
-  if ((until !== undefined && until !== facts.revision) || isChanged) {
+  if (until !== undefined && until !== facts.revision) {
     await using scratch = values?.openScratch(meta.size);
     // Values that are not packed stay in their file until the snapshot is written.
     const stored = form === 'archive' ? undefined : { path: archive, size: meta.size };
@@ -106,26 +109,39 @@ async function takeOurs(meta: SaidMeta, facts: TakenFacts, taking: Taking) {
     expectSaid(state.header, meta, facts);
     return await writeFirstState(state, lastOf(meta), taking);
   }
-  const isMoved = form === 'snapshot' && taking.isMovable && (await fitsHeader(archive, attachment));
-  let archived: SnapshotHeader | undefined;
-  const renew = (header: SnapshotHeader) => {
-    archived = header;
-    return { revision: raise(header.revision, revision), attachment, keepsLength: isMoved };
-  };
-  const stored = { path, size: meta.size, from: isMoved ? archive : undefined };
-  const writeRenewed = async (write: Taking['write']) => {
-    const restored = await writeEach(renewStore(pieces, renew, { values, stored }), write);
-    expectSaid(archived!, meta, facts);
-    return restored;
-  };
-  if (!isMoved) return writeRenewed(taking.write);
-  return moveState(archive, path, (take) =>
-    writeRenewed(async (piece, crc64) => {
-      taking.count(piece, crc64);
-      // Only a piece that is passed on as it was read has a checksum.
-      take(piece, crc64 !== undefined);
-    }),
-  );
+  const needed = measureHead(attachment);
+  const present = form === 'snapshot' && taking.isMovable ? await readHeadBytes(archive) : 0;
+  const isMoved = present >= needed;
+  const write = isMoved ? taking.count : taking.write;
+  let ended: EndedLeases = {};
+  const renew = () =>
+    renewStore(pieces, {
+      values,
+      stored: { path, size: meta.size, from: isMoved ? archive : undefined },
+      headBytes: Math.max(present, needed),
+      attachment,
+      amend: ({ header, store, sections }) => {
+        expectSaid(header, meta, facts);
+        ended = beginAnew(store, taking);
+        return chooseUsers(sections, taking);
+      },
+      write: async (bytes, piece) => write(bytes, piece?.crc64),
+    });
+  const renewed = await (isMoved ? moveState(archive, path, renew) : renew());
+  return { ...renewed, ...ended };
+}
+
+/** Raises the revision, and ends the leases that must end. */
+function beginAnew(store: Restored['store'], { revision, endLeases, leaseLimit = 0, spare }: Changes): EndedLeases {
+  const raised = raise(store.revision, revision);
+  store.restoreRevisions(raised, raised);
+  const { ids: staying, spared } = spare?.(readKeysByLease(store, leaseLimit)) ?? {};
+  const ending = [...store.leases.values()].filter(({ id, ttl }) => ttl <= leaseLimit && !staying?.has(id));
+  const endedKeys = store.revokeLeases(ending.map(({ id }) => id));
+  // Afterwards, so that no lease that has ended gets a mark.
+  endLeases?.(store);
+  for (const { id } of store.leases.values()) store.checkpointLease(id, 0);
+  return { endedKeys, spared };
 }
 
 function raise(archived: number, wanted = restoredRevision(archived)): number {
@@ -137,19 +153,6 @@ function expectSaid({ index, term, revision, keys }: SnapshotHeader, meta: SaidM
   if (BigInt(index) !== meta.index || BigInt(term) !== meta.term)
     throw new Error(`its meta.json is of index ${meta.index}, its state of index ${index}`);
   if (revision !== facts.revision || keys !== facts.keys) throw otherThanSaid(revision, keys);
-}
-
-/** One piece at a time, so that none pile up before a slow disk. The thread reads ahead meanwhile. */
-async function writeEach<T>(pieces: AsyncGenerator<Uint8Array | StatePiece, T>, write: Taking['write']): Promise<T> {
-  try {
-    for (;;) {
-      const { done, value } = await pieces.next();
-      if (done === true) return value;
-      await (value instanceof Uint8Array ? write(value) : write(value.bytes, value.crc64));
-    }
-  } finally {
-    await pieces.return(undefined as never);
-  }
 }
 
 /** The pages of an etcd database refer to each other, so the database has to be in a file. */
@@ -187,35 +190,17 @@ async function takeDatabase(path: string, meta: SaidMeta, facts: TakenFacts, tak
 export async function writeFirstState(
   { store, sections: archived }: Pick<Restored, 'store' | 'sections'>,
   last: Pick<SnapshotHeader, 'index' | 'term'>,
-  {
-    attachment,
-    until,
-    revision: raised,
-    endLeases,
-    leaseLimit = 0,
-    spare,
-    users,
-    rootHash,
-    values,
-    path,
-    write,
-  }: Omit<Taking, 'archive' | 'aside' | 'count'>,
+  changes: Changes,
 ): Promise<FirstState> {
+  const { attachment, until, values, path, write } = changes;
   if (until !== undefined) {
     const oldest = Math.max(1, store.compactRevision);
     expectRevision(until, { oldest, newest: Math.max(oldest, store.revision) });
     if (until < store.revision) store.rewind(until, unknownLeaseSeconds);
   }
-  const sections = users ? withUsers(archived, users.section) : withRootPassword(archived, rootHash);
-  const revision = raise(store.revision, raised);
-  store.restoreRevisions(revision, revision);
+  const sections = chooseUsers(archived, changes);
+  const ended = beginAnew(store, changes);
   while (store.sweep());
-  const { ids: staying, spared } = spare?.(readKeysByLease(store, leaseLimit)) ?? {};
-  const ending = [...store.leases.values()].filter(({ id, ttl }) => ttl <= leaseLimit && !staying?.has(id));
-  const endedKeys = store.revokeLeases(ending.map(({ id }) => id));
-  // Afterwards, so that no lease that has ended gets a mark.
-  endLeases?.(store);
-  for (const { id } of store.leases.values()) store.checkpointLease(id, 0);
   const snapshot = store.snapshot({ ...last, attachment, sections: Object.fromEntries(sections) });
   store.leaveValuesTo(undefined);
   const adoption = snapshot.adopt(path, values);
@@ -234,13 +219,14 @@ export async function writeFirstState(
   for (const _ of adoption?.moveValues('all') ?? []);
   // The member goes on with this store, which would never free what an open snapshot may still show.
   snapshot.release();
-  return { store, header: snapshot.header, sections, endedKeys, spared };
+  return { store, header: snapshot.header, sections, ...ended };
 }
 
-function withRootPassword(sections: Restored['sections'], hash: string | undefined): Restored['sections'] {
-  if (hash === undefined) return sections;
+function chooseUsers(sections: Restored['sections'], { users: present, rootHash }: Changes): Restored['sections'] {
+  if (present) return withUsers(sections, present.section);
+  if (rootHash === undefined) return sections;
   const users = Users.decode(sections.get('users'));
-  users.resetRootPassword(hash);
+  users.resetRootPassword(rootHash);
   return withUsers(sections, users.encode());
 }
 

@@ -65,6 +65,7 @@ export async function seed(
       write: sink.write.bind(sink),
       count: sink.count.bind(sink),
     });
+    if (state.head) await sink.fillHead(state.head);
     await sink.close();
     return { hardState: { term, vote: null, commit: index }, snapshot: meta, entries: [], state };
   } finally {

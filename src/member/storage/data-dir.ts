@@ -17,6 +17,8 @@ export interface DataPaths {
   readonly removed: string;
   /** Exists if the member's committed entries contradict those of a leader. */
   readonly diverged: string;
+  /** Exists if the member has stopped while clients were kept out. */
+  readonly shutNote: string;
 }
 
 /** `member`: the folder with the member's data, where it is another than usual. */
@@ -30,6 +32,7 @@ export function dataPaths(root: string, member: string = join(root, 'member')): 
     genesis: join(member, 'genesis.json'),
     removed: join(member, 'removed'),
     diverged: join(member, 'diverged'),
+    shutNote: join(member, 'shut-note'),
   };
 }
 

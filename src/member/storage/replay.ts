@@ -120,6 +120,20 @@ const segmentsWorthThreads = 12;
  */
 const defaultTrailingBytes = 64 << 20;
 
+/** Without entries. The last segment's head repeats the hard state and the marks of those before it. */
+function replayEnd({ path }: Segment, { head, records }: ReadSegment): Replayed {
+  const end = new Replayed(head);
+  for (const record of records) if (record.type !== 'entry') end.takeRecord(path, record);
+  return end;
+}
+
+/** The commit index, for which the last segment is enough. */
+export async function readCommit(disk: Disk, folder: string): Promise<number | undefined> {
+  const newest = (await listSegments(disk, folder)).at(-1)!;
+  return replayEnd(newest, readSegment(newest.path, await readFile(disk, newest.path), newest.number, true)).hardState
+    ?.commit;
+}
+
 /**
  * How many of the oldest segments hold only entries that the newest snapshot covers. The rule is that of `Wal.release`.
  */
@@ -129,10 +143,7 @@ function countCovered(
   trailingEntries: number,
   trailingBytes: number,
 ): number {
-  // Its head repeats the marks of the segments before it.
-  const end = new Replayed(last.head);
-  for (const record of last.records) if (record.type !== 'entry') end.takeRecord(segments.at(-1)!.path, record);
-  const newest = Math.max(...end.committedSnapshots.map(({ index }) => index));
+  const newest = Math.max(...replayEnd(segments.at(-1)!, last).committedSnapshots.map(({ index }) => index));
   const countThrough = (index: number) => {
     let count = 0;
     while (count + 1 < segments.length && segments[count + 1]!.firstIndex <= index + 1) count++;

@@ -301,6 +301,14 @@ class FolderSink implements SnapshotSink {
     this.#size += chunk.length;
   }
 
+  async fillHead(head: Uint8Array): Promise<void> {
+    const file = await this.#disk.openAppend(this.path);
+    await file.write(head, 0).finally(() => file.close());
+    // A CRC changes by that of the difference, moved past the later bytes.
+    const difference = new Crc64().update(head).sum ^ new Crc64().update(new Uint8Array(head.length)).sum;
+    this.#crc.append(new Crc64().append(difference, 0).append(0n, this.#size - head.length).sum, 0);
+  }
+
   checksum(): string {
     return this.#crc.digest();
   }

@@ -125,6 +125,8 @@ export interface SnapshotSink {
    * As `write`, but it only counts the chunk. The caller puts a synced file with all chunks at `path` before `close`.
    */
   count(chunk: Uint8Array, crc?: bigint): void;
+  /** Call this last, if zeros have held the place of the first bytes. */
+  fillHead(head: Uint8Array): Promise<void>;
   /** Of what was written so far; see `StoredSnapshotMeta.crc`. */
   checksum(): string;
   /** Makes it durable and visible, then removes what is beyond the retained number. Idempotent. */

@@ -2,7 +2,8 @@ import { describe, expect, test } from '@jest/globals';
 import * as fc from 'fast-check';
 import { crc32c } from '../../../src/base/crc/crc32c.ts';
 import { varintSize, writeVarint } from '../../../src/base/varint.ts';
-import { Restorer, renewStore, restoreStore } from '../../../src/member/mvcc/restore.ts';
+import { measureHead, renewStore } from '../../../src/member/mvcc/renewal.ts';
+import { Restorer, restoreStore } from '../../../src/member/mvcc/restore.ts';
 import { MvccStore } from '../../../src/member/mvcc/store.ts';
 import { MvccError } from '../../../src/member/mvcc/types.ts';
 import { all, anyDelete, anyPut, bytes, del, hashOf, one, put, range } from './operations.ts';
@@ -165,14 +166,15 @@ describe('a snapshot and its restore', () => {
   });
 });
 
-test('can change while they are read: the same keys at another revision, and leases with their whole time', async () => {
+test('can change while they are read: the same keys at another revision, but for those of a lease that ends', async () => {
   const attachment = { members: { another: 'one with a longer name' } };
   await fc.assert(
     fc.property(
       fc.array(fc.oneof(anyPut, anyDelete), { maxLength: 40 }),
       fc.boolean(),
+      fc.boolean(),
       fc.integer({ min: 1, max: 300 }),
-      async (operations, withLease, pieces) => {
+      async (operations, withLease, endsLease, pieces) => {
         const store = new MvccStore();
         if (withLease) store.grantLease('7', 60);
         store.checkpointLease('7', 42);
@@ -186,29 +188,44 @@ test('can change while they are read: the same keys at another revision, and lea
         const chunks = async function* () {
           for (let at = 0; at < whole.length; at += pieces) yield pieceOf(whole.subarray(at, at + pieces));
         };
-        const renewing = renewStore(chunks(), ({ revision }) => ({ revision: revision + 1_000, attachment }));
+        const first = store.revision + 1_000;
+        const change = (changed: MvccStore) => {
+          changed.restoreRevisions(first, first);
+          if (withLease && endsLease) changed.revokeLease('7');
+        };
         const written: Uint8Array[] = [];
-        let next = await renewing.next();
-        for (; next.done !== true; next = await renewing.next())
-          written.push('bytes' in next.value ? next.value.bytes : next.value);
-        const again = await restoreStore(written);
+        const made = await renewStore(chunks(), {
+          attachment,
+          headBytes: measureHead(attachment),
+          amend: (old) => {
+            change(old.store);
+            return endsLease ? new Map() : old.sections;
+          },
+          write: async (bytes) => void written.push(bytes),
+        });
+        expect(written[0]).toEqual(new Uint8Array(made.head.length));
+        const again = await restoreStore(written.with(0, made.head));
         expect(join(written).length).toBe(again.header.sizeBytes);
-        for (const { store: renewed, header, sections } of [next.value, again]) {
-          expect(header).toMatchObject({ index: 7, term: 2, attachment, sizeBytes: again.header.sizeBytes });
+        expect(made.header).toEqual(again.header);
+        change(store);
+        while (store.sweep());
+        for (const { store: renewed, header, sections } of [made, again]) {
+          expect(header).toMatchObject({ index: 7, term: 2, attachment });
           expect([renewed.revision, renewed.compactRevision, renewed.keys]).toEqual([
-            store.revision + 1_000,
-            store.revision + 1_000,
+            store.revision,
+            first,
             store.keys,
           ]);
           expect(content(renewed)).toEqual(content(store));
-          expect([...renewed.leases.values()]).toEqual(
-            [...store.leases.values()].map((lease) => ({ ...lease, remaining: 0 })),
-          );
-          expect(sections).toEqual(new Map([['users', users]]));
+          expect([...renewed.leases.values()]).toEqual([...store.leases.values()]);
+          expect(sections).toEqual(new Map(endsLease ? [] : [['users', users]]));
           while (renewed.sweep());
-          expect(renewed.history.since(0, 1_000, 1_000_000).changes.length).toBeLessThanOrEqual(store.keys);
+          expect([hashOf(renewed), renewed.versions, renewed.sizeBytes]).toEqual([
+            hashOf(store),
+            store.versions,
+            store.sizeBytes,
+          ]);
         }
-        expect(hashOf(next.value.store)).toEqual(hashOf(again.store));
       },
     ),
     { seed: 9, numRuns: 200 },

@@ -74,6 +74,7 @@ function snapshotterWith({ failing, error = new Error('no luck'), options = {}, 
             await gate?.();
           },
           count: () => {},
+          fillHead: async () => {},
           checksum: () => '',
           close: async () => {
             note('close');
