@@ -31,7 +31,7 @@ import { benchCpu, benchPuts, type PutOptions } from './puts.ts';
 import { benchQuestions } from './questions.ts';
 import { benchRanges } from './ranges.ts';
 import { benchBusy, benchRebuild, benchWeek } from './rebuild.ts';
-import { benchRecover } from './recover.ts';
+import { benchRecover, recoverMeasures, recoverShapes } from './recover.ts';
 import { benchRestart } from './restart.ts';
 import { benchServing, servingMeasures } from './serving.ts';
 import { benchSizes } from './sizes.ts';
@@ -53,7 +53,9 @@ const usage = `usage: bench.ts [puts] [cpu] [memory] [sizes] [ranges] [streams] 
                 [--etcd VERSION]                           (${usualPeer}; one of ${etcdVersions.join(', ')})
                 [--measure NAME,NAME]                      (of life: ${measureNames.join(', ')})
                                                            (of serving: ${servingMeasures.join(', ')})
-                [--keys N]                                 (of cloud-disk, moment, recover and restart: 200000; of stalls: 500000)
+                                                           (of recover: ${recoverMeasures.join(', ')})
+                [--shape NAME]                             (of recover: ${recoverShapes.join(', ')})
+                [--keys N]                                 (of cloud-disk, moment and restart: 200000; of recover: 400000; of stalls: 500000)
 
 Three embedded members beside three of etcd, in turn, with the same flags:
   puts      puts/s, p99, processor time per put and memory at 1, 16, 64 and 256 clients under etcd's own benchmark tool;
@@ -74,8 +76,9 @@ Three embedded members beside three of etcd, in turn, with the same flags:
             loopback (root); 3 rounds at most
   cloud-disk  elections and the longest write during a list, a backup, a comparison, a join and an old watch, with 640 MiB and the reads of a
             cloud's volume (root); 2 rounds at most. Processor time to list cached keys, beside etcd 3.7
-  recover   processor time, seconds and disk reads to save, verify, restore and compare 600 MB, beside etcdctl, zstd and etcdutl;
-            a new member and a restart. Once more with the limits of cloud-disk and a distant bucket (root, zstd)
+  recover   processor time of a snapshot, a restore, a restore in place, a new member and a restart, beside etcdctl, zstd, etcdutl and
+            etcd: with 300 MB like a Kubernetes', and with 400,000 small keys. Disk reads for 600 MB with the limits of cloud-disk and
+            a distant bucket. --keys scales all three (root, zstd)
   moment    bytes read and written, and processor time, of a restore of 600 MB to a time, beside zstd and etcdutl (root, zstd)
   archive   archives written and verified, beside HashiCorp's raft-snapshot: 512 MB that shrink, and 512 that hardly do;
             etcdctl snapshot save of a member of ours beside that of an etcd
@@ -156,6 +159,7 @@ type Benchmark = (
   engines: readonly EngineName[],
   measures: ReadonlySet<string> | undefined,
   keys: number | undefined,
+  shape: string | undefined,
 ) => Promise<readonly Verdict[]>;
 /** In the order in which they run. */
 const benchmarks: Readonly<Record<string, Benchmark>> = {
@@ -187,7 +191,8 @@ const benchmarks: Readonly<Record<string, Benchmark>> = {
   'follow-idle': benchFollowAtRest,
   rebuild: (rounds, engines) => benchRebuild(rounds, engines),
   busy: benchBusy,
-  recover: (rounds, _engines, _measures, keys = KEYS) => benchRecover(rounds, keys * 0.003),
+  recover: (rounds, engines, measures, keys = 400_000, shape) =>
+    benchRecover({ rounds, engines, measures, keys, shape }),
   moment: (rounds, engines, _measures, keys = KEYS) => benchMoment(rounds, engines, Math.round(keys * 0.003)),
   week: (rounds, engines) => benchWeek(rounds, engines),
   life: benchLife,
@@ -198,11 +203,22 @@ const benchmarks: Readonly<Record<string, Benchmark>> = {
   undelete: benchUndelete,
 };
 const unlessTold = Object.keys(benchmarks).filter((name) => name !== 'cpu');
+const measuresOf: Readonly<Record<string, readonly string[]>> = {
+  life: measureNames,
+  serving: servingMeasures,
+  recover: recoverMeasures,
+};
+
+function expectAmong(flag: string, given: string | undefined, known: readonly string[]): void {
+  if (given !== undefined && !known.includes(given))
+    throw new Error(`${flag} ${given}: must be one of ${known.join(', ')}`);
+}
 
 export async function bench(): Promise<number> {
   let what: string[];
   let rounds: number;
   let keys: number | undefined;
+  let shape: string | undefined;
   let engines = engineNames;
   let measures: ReadonlySet<string> | undefined;
   try {
@@ -215,6 +231,7 @@ export async function bench(): Promise<number> {
         etcd: { type: 'string', default: usualPeer },
         measure: { type: 'string' },
         keys: { type: 'string' },
+        shape: { type: 'string' },
       },
     });
     if (values.help) {
@@ -227,12 +244,10 @@ export async function bench(): Promise<number> {
     if (values.engine !== undefined) engines = engineNames.filter((name) => name === values.engine);
     if (engines.length === 0) throw new Error(`--engine ${values.engine}: must be one of ${engineNames.join(', ')}`);
     if (values.measure !== undefined) measures = new Set(values.measure.split(','));
-    const known: readonly string[] = [
-      ...(what.includes('life') || !what.includes('serving') ? measureNames : []),
-      ...(what.includes('serving') ? servingMeasures : []),
-    ];
-    const strange = [...(measures ?? [])].find((one) => !known.includes(one));
-    if (strange !== undefined) throw new Error(`--measure ${strange}: must be one of ${known.join(', ')}`);
+    shape = values.shape;
+    expectAmong('--shape', shape, recoverShapes);
+    const known = Object.entries(measuresOf).flatMap(([name, own]) => (what.includes(name) ? own : []));
+    for (const one of measures ?? []) expectAmong('--measure', one, known.length > 0 ? known : measureNames);
     const unknown = what.find((one) => !Object.hasOwn(benchmarks, one));
     if (unknown !== undefined) throw new Error(`there is no benchmark "${unknown}"`);
     if (!Number.isInteger(rounds) || rounds < 1 || rounds > 100)
@@ -251,7 +266,7 @@ export async function bench(): Promise<number> {
     if (!what.includes(name)) continue;
     try {
       const stolen = watchStolen();
-      const found = await run(rounds, engines, measures, keys);
+      const found = await run(rounds, engines, measures, keys, shape);
       verdicts.push(...found);
       if (found.length > 0) console.log(`\n${found.map(lineOf).join('\n')}`);
       console.log(`\nof the processors' time, this machine's host kept ${Math.round(stolen() * 100)} % for others`);

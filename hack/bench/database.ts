@@ -3,7 +3,7 @@
 import { createCipheriv } from 'node:crypto';
 import { EtcdClient } from '../../src/etcd/client.ts';
 import { PutRequest, type RequestOp } from '../../src/etcd/gen/rpc.ts';
-import { withDefaults } from '../../src/etcd/requests.ts';
+import { putOp, withDefaults } from '../../src/etcd/requests.ts';
 import { freePorts } from '../../test/setup/ports.ts';
 import { until } from '../../test/setup/until.ts';
 import { kill, output, removeFolder, start, temporaryFolder } from './owned.ts';
@@ -98,10 +98,34 @@ export async function fill(
   await Promise.all(Array.from({ length: transactionsAtOnce }, write));
 }
 
+/** Writes keys of about 200 bytes with their values, in random order, and the same in each run. */
+export async function fillWithSmallKeys(connection: EtcdClient, count: number): Promise<void> {
+  const random = seededBytes();
+  let left = count;
+  const write = async (): Promise<void> => {
+    while (left > 0) {
+      const success = Array.from({ length: Math.min(left, MAX_OPERATIONS) }, () => {
+        const [n, id] = [left--, random(16).toString('hex')];
+        const value = { id, address: `10.244.${n % 50}.${n % 251}:8080`, zone: `zone-${n % 3}`, labels, weight: n % 7 };
+        return putOp({
+          key: Buffer.from(`/services/shop-${n % 97}/${id.slice(0, 16)}`),
+          value: Buffer.from(JSON.stringify(value)),
+        });
+      });
+      await connection.txn({ success });
+    }
+  };
+  await Promise.all(Array.from({ length: transactionsAtOnce }, write));
+}
+
+function seededBytes(): (length: number) => Buffer {
+  const cipher = createCipheriv('aes-128-ctr', Buffer.alloc(16, 1), Buffer.alloc(16));
+  return (length) => cipher.update(Buffer.alloc(length));
+}
+
 /** The values are the same in each run. */
 function* seededValues(content: Content): Generator<[key: string, value: Buffer], never> {
-  const cipher = createCipheriv('aes-128-ctr', Buffer.alloc(16, 1), Buffer.alloc(16));
-  const random = (length: number): Buffer => cipher.update(Buffer.alloc(length));
+  const random = seededBytes();
   for (let n = 0; ; n++) {
     const application = `shop-${n % 97}`;
     const uid = random(16).toString('hex');

@@ -268,16 +268,25 @@ export const vault = regression("a Job's snapshot, to Vault's own command", 'tim
 
 export const convert = regression('conversion of 2 GB, to etcdutl and sha256sum', 'time');
 
-const besideHand = (work: string, ratio: number) =>
-  eachEngine((engine) => ({
-    time: aim(`${engine}, processor time to ${work}, to that by hand`, ratio),
-    reads: aim(`${engine}, disk reads to ${work}, for each GB`, 20_000),
-  }));
-export const recover = {
-  save: besideHand('save and verify', 1.3),
-  restore: besideHand('restore and compare', 1.8),
-  join: aim('processor time for a new member, embedded to etcd', 2),
-  restart: aim('from kill -9 to the first write, embedded to etcd', 1.3),
+/** The given aims are for the default engine. With etcd, our checks come on top of all that is done by hand. */
+function besideHand(shape: string, [snapshot, restore, join]: readonly [number, number, number]) {
+  const of = (work: string, Embedded: number, Etcd: number) =>
+    eachEngine((engine) =>
+      aim(`${engine}, ${shape}, processor time ${work}, to that by hand`, engine === 'etcd' ? Etcd : Embedded),
+    );
+  return {
+    snapshot: of('of a snapshot', snapshot, 1.5),
+    restore: of('to restore and compare', restore, 1.8),
+    'in-place': of('to restore in place and compare', restore, 1.8),
+    join: { Embedded: aim(`${shape}, processor time for a new member, embedded to etcd`, join) },
+    restart: { Embedded: aim(`${shape}, from kill -9 to the first write, embedded to etcd`, 1.3) },
+  };
+}
+const diskReads = (work: string) => eachEngine((engine) => aim(`${engine}, disk reads ${work}, for each GB`, 20_000));
+export const recover: Readonly<Record<string, Readonly<Record<string, Partial<Record<EngineName, Aim>>>>>> = {
+  kubernetes: besideHand('data like a Kubernetes', [0.75, 0.95, 1.3]),
+  'small-keys': besideHand('small keys', [1.2, 0.8, 1]),
+  cloud: { snapshot: diskReads('of a snapshot'), restore: diskReads('to restore and compare') },
 };
 
 /** The seconds for which clients wait on a real node however few the data are, since Kubernetes replaces the pods. */

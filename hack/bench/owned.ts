@@ -51,15 +51,15 @@ export const start = (command: string, args: readonly string[], options: SpawnOp
   own(spawn(command, args, options));
 
 /** Kills the process, and resolves when it has ended. */
-export async function kill(child: ChildProcess): Promise<void> {
+export async function kill(child: ChildProcess, signal: NodeJS.Signals = 'SIGKILL'): Promise<void> {
   if (child.exitCode !== null || child.signalCode !== null) return;
   const ended = new Promise((resolve) => child.once('exit', resolve));
-  child.kill('SIGKILL');
+  child.kill(signal);
   await ended;
 }
 
 /** Kills all processes that this one has started here. */
-export const killAll = (): Promise<unknown> => Promise.all([...children].map(kill));
+export const killAll = (): Promise<unknown> => Promise.all([...children].map((child) => kill(child)));
 
 /** Runs a command for at most `timeoutMs`, and resolves to its output on stdout. */
 export function output(command: string, args: readonly string[], timeoutMs: number): Promise<string> {

@@ -106,6 +106,7 @@ export async function startMember(
   { engine, wrap }: Pods,
   { dataDir, url, peer }: MemberPlace,
   more: readonly string[] = [],
+  variables: NodeJS.ProcessEnv = {},
 ) {
   const plain = [
     ...(await commandOf(engine)),
@@ -120,7 +121,8 @@ export async function startMember(
     ...[`--listen-peer-urls=${peer}`, `--initial-advertise-peer-urls=${peer}`, ...more],
   ];
   const [command, ...words] = wrap?.('member', plain) ?? plain;
-  const child = start(command!, words, { env: (await bundle()).env, stdio: ['ignore', 'ignore', 'inherit'] });
+  const env = { ...(await bundle()).env, ...variables };
+  const child = start(command!, words, { env, stdio: ['ignore', 'ignore', 'inherit'] });
   const check = () => {
     const end = child.exitCode ?? child.signalCode;
     if (end !== null) throw new Error(`a member of ${engine} has ended with ${end}`);
@@ -139,6 +141,7 @@ export async function startMember(
     pid: child.pid!,
     waitFor,
     write: () => waitFor('a write', (client) => client.proveWrite().then(() => true)),
+    stop: () => kill(child, 'SIGTERM'),
     [Symbol.asyncDispose]: () => kill(child),
   };
 }

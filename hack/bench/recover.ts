@@ -1,13 +1,14 @@
-/** Compares a checked backup and restore with unchecked ones by hand, and the engines' new members and restarts. */
+/** Compares checked snapshots and restores with unchecked ones by hand, and the engines' new members and restarts. */
 
 import { join } from 'node:path';
 import { EtcdClient } from '../../src/etcd/client.ts';
 import { until } from '../../test/setup/until.ts';
 import type { EngineName } from './bare.ts';
 import { withConfinements } from './confine.ts';
-import { fill } from './database.ts';
+import { fill, fillWithSmallKeys } from './database.ts';
 import { DELAY_MS, startFarStore } from './far-store.ts';
 import { recover } from './figures.ts';
+import { addUsersAndLeases, measureInPlace } from './in-place.ts';
 import { judge, type Verdict } from './limits.ts';
 import { peerTool } from './peer.ts';
 import {
@@ -23,100 +24,144 @@ import {
 import { type Cost, restoreAndCompare, restoreByHand, Setting } from './setting.ts';
 import { median, row, title } from './table.ts';
 
-export async function benchRecover(rounds: number, megabytes: number): Promise<Verdict[]> {
-  await using far = await startFarStore();
-  return await withFolder((folder) =>
-    withConfinements(async (confine) => {
-      const near = {
-        ...storeIn(join(folder, 'store')),
-        RAFTSMAN_STORE: JSON.stringify({ volume: { claimName: 'c' }, compression: 'Zstd' }),
-      };
-      const places = { Etcd: await placeIn(join(folder, 'etcd')), Embedded: await placeIn(join(folder, 'embedded')) };
-      const engines = ['Etcd', 'Embedded'] as const;
-      for (const engine of engines) {
-        await using member = await startMember({ engine, store: {} }, places[engine]);
-        await member.write();
-        await member.waitFor('its data', (client) => fill(client, megabytes * 1e6, 'mixed', 'keys').then(() => true));
-      }
-      const [free, cloud] = [new Setting(confine, 'free'), new Setting(confine, 'cloud')];
-      for (const [setting, store] of [
-        [free, near],
-        [cloud, far.env],
-      ] as const) {
-        for (let round = 0; round < (setting.limits === 'cloud' ? 1 : rounds); round++)
-          for (const engine of engines)
-            await measureRound(setting, { engine, store, wrap: setting.wrap }, places[engine], round);
-        const how =
-          setting.limits === 'cloud'
-            ? `a cloud's volume, pods' memory, and a bucket ${DELAY_MS} ms away, once`
-            : `no limits, medians of ${rounds}`;
-        title(`${megabytes} MB with Zstd: ${how}`);
-        row(''.padEnd(20), 'processor s', 'seconds', 'disk reads');
-        for (const [name, costs] of [...setting.costs].sort()) {
-          const of = (figure: keyof Cost) => median(costs.map((one) => one[figure]));
-          row(name.padEnd(20), of('processor').toFixed(1), of('seconds').toFixed(1), of('reads'));
-        }
-      }
-      return judgeAll(free, cloud, megabytes);
-    }),
-  );
+export const recoverMeasures = ['snapshot', 'restore', 'in-place', 'join', 'restart'] as const;
+type Work = (typeof recoverMeasures)[number];
+export const recoverShapes = Object.keys(recover);
+
+export interface RecoverOptions {
+  readonly rounds: number;
+  readonly engines: readonly EngineName[];
+  /** Default: all. */
+  readonly measures: ReadonlySet<string> | undefined;
+  /** Default: all. */
+  readonly shape: string | undefined;
+  /** The number of small keys. The other shapes grow with it. */
+  readonly keys: number;
 }
 
-function judgeAll(free: Setting, cloud: Setting, megabytes: number): Verdict[] {
-  const ratios = (work: string, engine: EngineName, other: string, figure: keyof Cost = 'processor') =>
-    free.costs
-      .get(`${work}, ${engine}`)!
-      .map((one, round) => one[figure] / free.costs.get(`${work}, ${other}`)![round]![figure]);
-  return [
-    ...(['save', 'restore'] as const).flatMap((work) =>
-      (['Etcd', 'Embedded'] as const).flatMap((engine) => [
-        judge(recover[work][engine].time, ratios(work, engine, 'by hand')),
-        judge(
-          recover[work][engine].reads,
-          cloud.costs.get(`${work}, ${engine}`)!.map(({ reads }) => (1000 * reads) / megabytes),
-        ),
-      ]),
-    ),
-    judge(recover.join, ratios('join', 'Embedded', 'Etcd')),
-    judge(recover.restart, ratios('restart', 'Embedded', 'Etcd', 'seconds')),
-  ];
+/** One shape of data, and what is measured with it. */
+interface Run {
+  readonly shape: string;
+  readonly setting: Setting;
+  readonly engines: readonly EngineName[];
+  readonly works: readonly Work[];
+  /** Undefined: small keys. */
+  readonly megabytes: number | undefined;
 }
 
-const measureRound = (setting: Setting, pods: Pods, place: MemberPlace, round: number): Promise<void> =>
+export const benchRecover = (options: RecoverOptions): Promise<Verdict[]> =>
+  withConfinements(async (confine) => {
+    const { engines, measures, keys } = options;
+    const verdicts: Verdict[] = [];
+    for (const shape of options.shape ? [options.shape] : recoverShapes) {
+      const works = recoverMeasures.filter((work) => work in recover[shape]! && (measures?.has(work) ?? true));
+      if (works.length === 0) continue;
+      const isCloud = shape === 'cloud';
+      // On the cloud's volume, etcd's database must be larger than its memory.
+      const megabytes = shape === 'small-keys' ? undefined : (keys * (isCloud ? 600 : 300)) / 400_000;
+      const run = { shape, setting: new Setting(confine, isCloud ? 'cloud' : 'free'), engines, works, megabytes };
+      const rounds = isCloud ? 1 : options.rounds;
+      await measureShape(run, keys, rounds);
+      const how = isCloud ? `a cloud's volume, pods' memory, and a bucket ${DELAY_MS} ms away` : 'no limits';
+      title(`${megabytes ? `${megabytes} MB` : `${keys} small keys`} with Zstd, ${how}: medians of ${rounds}`);
+      verdicts.push(...report(run));
+    }
+    return verdicts;
+  });
+
+const measureShape = (run: Run, keys: number, rounds: number): Promise<void> =>
+  withFolder(async (folder) => {
+    const { setting, engines, megabytes } = run;
+    await using far = setting.limits === 'cloud' ? await startFarStore() : undefined;
+    const store = far?.env ?? {
+      ...storeIn(join(folder, 'store')),
+      RAFTSMAN_STORE: JSON.stringify({ volume: { claimName: 'c' }, compression: 'Zstd' }),
+    };
+    const places = new Map<EngineName, MemberPlace>();
+    // The way by hand needs an etcd in any case.
+    for (const engine of new Set(['Etcd', ...engines] as const)) {
+      const place = await placeIn(join(folder, engine));
+      places.set(engine, place);
+      await using member = await startMember({ engine, store: {} }, place);
+      await member.write();
+      await member.waitFor('its data', async (client) => {
+        await (megabytes ? fill(client, megabytes * 1e6, 'mixed', 'keys') : fillWithSmallKeys(client, keys));
+        await addUsersAndLeases(client);
+        // Otherwise the snapshot that is due after the filling would count as part of the next work.
+        if (engine === 'Embedded') await client.defragment();
+        return true;
+      });
+    }
+    for (let round = 0; round < rounds; round++)
+      for (const [engine, place] of places)
+        await measureRound(run, { engine, store, wrap: setting.wrap }, place, round);
+  });
+
+function report({ shape, setting: { costs, limits }, engines, works, megabytes }: Run): Verdict[] {
+  const byHand = (work: Work) => costs.get(`${work === 'in-place' ? 'restore' : work}, by hand`)!;
+  const print = (name: string, rounds: readonly Cost[], peer: readonly Cost[]) => {
+    const of = (figure: keyof Cost) => median(rounds.map((one) => one[figure]));
+    const ratio = median(rounds.map((one, round) => one.processor / peer[round]!.processor));
+    row(name.padEnd(20), of('processor').toFixed(1), ratio.toFixed(2), of('seconds').toFixed(1), of('reads'));
+  };
+  row(''.padEnd(20), 'processor s', 'to by hand', 'seconds', 'disk reads');
+  return works.flatMap((work) => {
+    const peer = byHand(work);
+    print(`${work}, by hand`, peer, peer);
+    return engines.flatMap((engine) => {
+      const [rounds, aim] = [costs.get(`${work}, ${engine}`), recover[shape]![work]![engine]];
+      if (!rounds || !aim) return [];
+      print(`${work}, ${engine}`, rounds, peer);
+      const figure = work === 'restart' ? 'seconds' : 'processor';
+      const of = (one: Cost, round: number) =>
+        limits === 'cloud' ? (1000 * one.reads) / megabytes! : one[figure] / peer[round]![figure];
+      return judge(aim, rounds.map(of));
+    });
+  });
+}
+
+const measureRound = ({ setting, engines, works }: Run, pods: Pods, place: MemberPlace, round: number): Promise<void> =>
   withFolder(async (folder) => {
     const { engine } = pods;
     const [key, saved] = [`--key=${prefix}${engine}${round}-00000000.snap`, join(folder, 'saved.db')];
+    const restores = works.includes('restore') || works.includes('in-place');
+    const saves = restores || works.includes('snapshot');
+    // An etcd starts and joins without our help.
+    const whose = engine === 'Etcd' ? 'by hand' : engine;
     let checksum = '';
-    // Files that another cgroup has cached would cost this one no read.
-    if (setting.limits === 'cloud')
-      await setting.run(
-        'find',
-        place.dataDir,
-        '-type',
-        'f',
-        ...'-exec dd of={} oflag=nocache conv=notrunc,fdatasync count=0 ;'.split(' '),
-      );
+    if (setting.limits === 'cloud') await dropCache(setting, place.dataDir);
     {
       await using member = await startMember(pods, place, ['--snapshot-count=10', '--snapshot-catchup-entries=1']);
       const measure = (name: string, work: () => Promise<unknown>) => setting.measure(name, work, member.pid);
-      await measure(`restart, ${engine}`, member.write);
-      // Otherwise the snapshot that is due after the filling would count as part of the next work.
-      if (engine === 'Embedded' && round === 0 && setting.limits === 'free')
-        await member.waitFor('a snapshot', (client) => client.defragment().then(() => true));
-      await measure(`save, ${engine}`, async () => {
-        checksum = `--checksum=${(await runJob(pods, ['save', `--endpoints=${place.url}`, `--engine=${engine}`, key])).result.checksum}`;
-        await runJob(pods, ['verify', '--note=Checksum', `--engine=${engine}`, key, checksum]);
-      });
-      if (engine === 'Etcd')
-        await measure('save, by hand', async () => {
+      await measure(`restart, ${whose}`, member.write);
+      if (saves && engines.includes(engine))
+        await measure(`snapshot, ${engine}`, async () => {
+          const { result } = await runJob(pods, ['save', `--endpoints=${place.url}`, `--engine=${engine}`, key]);
+          checksum = `--checksum=${result.checksum}`;
+        });
+      if (saves && engine === 'Etcd')
+        await measure('snapshot, by hand', async () => {
           await setting.run(await peerTool('etcdctl'), `--endpoints=${place.url}`, 'snapshot', 'save', saved);
           await setting.run('zstd', '--rm', saved);
         });
-      if (setting.limits === 'free') await measure(`join, ${engine}`, () => addMember(pods, place));
+      if (works.includes('join')) await measure(`join, ${whose}`, () => addMember(pods, place));
     }
-    if (engine === 'Etcd') await setting.measure('restore, by hand', () => restoreByHand(setting, pods, saved));
-    await setting.measure(`restore, ${engine}`, () => restoreAndCompare(setting, pods, ['verify', key, checksum]));
+    if (restores && engine === 'Etcd')
+      await setting.measure('restore, by hand', () => restoreByHand(setting, pods, saved));
+    if (!engines.includes(engine)) return;
+    const verify = ['verify', key, checksum];
+    if (works.includes('restore'))
+      await setting.measure(`restore, ${engine}`, () => restoreAndCompare(setting, pods, verify));
+    if (works.includes('in-place')) {
+      // Clients still write while this Job runs.
+      const { result } = await runJob(pods, [...verify, `--engine=${engine}`]);
+      await measureInPlace(setting, `in-place, ${engine}`, pods, place, result);
+    }
   });
+
+/** Files that another cgroup has cached would cost this one no read. */
+const dropCache = (setting: Setting, folder: string) =>
+  setting.run('find', folder, ...'-type f -exec dd of={} oflag=nocache conv=notrunc,fdatasync count=0 ;'.split(' '));
 
 const addMember = (pods: Pods, leader: MemberPlace): Promise<void> =>
   withFolder(async (folder) => {

@@ -1,5 +1,6 @@
 /** Runs the processes of backups and restores with the limits of their pods, and counts what they cost. */
 
+import { existsSync } from 'node:fs';
 import { totalmem } from 'node:os';
 import { join } from 'node:path';
 import { openEngine } from '../../src/engines/register.ts';
@@ -10,7 +11,7 @@ import { type Pods, placeIn, restore, startMember, withFolder } from './pod-proc
 import { processorMicroseconds, transferredBytes } from './spent.ts';
 import { timed, watched } from './timed.ts';
 
-const WITHIN_MS = 1_200_000;
+export const WITHIN_MS = 1_200_000;
 const unlimited = { memoryBytes: totalmem(), readsPerSecond: 1e7, readBytesPerSecond: 1e11 };
 /** A Job's default limit. */
 const jobMemory = { memoryBytes: 512 << 20 };
@@ -30,7 +31,7 @@ export class Setting {
   readonly limits: keyof typeof allowances;
   readonly #confine: Confine;
   /** Processor time of this process that the operator would take, in microseconds. */
-  operatorTime = 0;
+  #operatorTime = 0;
 
   constructor(confine: Confine, limits: Setting['limits']) {
     this.#confine = confine;
@@ -48,10 +49,18 @@ export class Setting {
     return watched(program!, words, { isQuiet: true });
   }
 
-  /** Counts all processes that end meanwhile, and the member with this `pid`. */
+  async asOperator<T>(work: () => Promise<T>): Promise<T> {
+    const before = processorMicroseconds(process.pid);
+    const result = await work();
+    this.#operatorTime += processorMicroseconds(process.pid) - before;
+    return result;
+  }
+
+  /** Counts all processes that end meanwhile, and what the member with this `pid` takes from now on. */
   async measure(name: string, work: () => Promise<unknown>, pid?: number): Promise<void> {
+    const ofMember = () => (pid && existsSync(`/proc/${pid}`) ? processorMicroseconds(pid) : 0);
     const look = () => ({
-      time: processorMicroseconds(process.pid, 'children') + (pid ? processorMicroseconds(pid) : 0) + this.operatorTime,
+      time: processorMicroseconds(process.pid, 'children') + ofMember() + this.#operatorTime,
       reads: this.#groupOf('job').countReads() + this.#groupOf('member').countReads(),
       ...transferredBytes(),
     });
@@ -91,11 +100,9 @@ export const restoreByHand = (setting: Setting, pods: Pods, saved: string): Prom
 export const restoreAndCompare = (setting: Setting, pods: Pods, firstJob: readonly string[]) =>
   restore(pods, firstJob, async (url, archive) => {
     const { engine } = pods;
-    const [asker, before] = [openEngine(engine), processorMicroseconds(process.pid)];
-    const archived = { ...archive, revision: archive.revision! };
-    const { hash } = await readRestoredFingerprint(engine, asker, { url }, archived, {
-      timeoutMs: WITHIN_MS,
-    }).finally(() => asker.close());
-    setting.operatorTime += processorMicroseconds(process.pid) - before;
+    const [asker, archived] = [openEngine(engine), { ...archive, revision: archive.revision! }];
+    const { hash } = await setting
+      .asOperator(() => readRestoredFingerprint(engine, asker, { url }, archived, { timeoutMs: WITHIN_MS }))
+      .finally(() => asker.close());
     if (hash !== archive.hash) throw new Error(`the restored member of ${engine} has other data`);
   });
