@@ -4,7 +4,7 @@ import { recordMarker, sectionMarker, trailerBytes, trailerMarker } from './enco
 import { type SnapshotFile, SnapshotSlabs, type ValueFile, type ValuePlace } from './slabs.ts';
 import { formatVersions, magic, maxHeaderBytes, preambleBytes } from './snapshot.ts';
 import { MvccStore } from './store.ts';
-import { MvccError, type SnapshotHeader } from './types.ts';
+import { MvccError, noLease, type SnapshotHeader } from './types.ts';
 
 export interface Restored {
   readonly store: MvccStore;
@@ -292,6 +292,9 @@ export class Restorer {
   }
 
   #lease(): string {
+    // Most keys have none, and a bigint is slow.
+    if (this.#byte() === 0) return noLease;
+    this.#at--;
     let value = 0n;
     for (let shift = 0n; shift < 70n; shift += 7n) {
       const byte = this.#byte();
