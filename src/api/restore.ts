@@ -439,10 +439,7 @@ export const restoreStatus = Type.Object(
           changes: Type.Optional(archivedChanges),
           sizeBytes: Type.Optional(count('The size of the archive, in bytes.')),
           stateBytes: Type.Optional(count('The size of the data in the archive, in bytes.')),
-          recordsHash: Type.Optional(count('A checksum of the data, which members of etcd compute faster than hash.')),
-          sum: Type.Optional(
-            text('A hash of the same data, which embedded members compute without sorting them.', 128),
-          ),
+          recordsHash: Type.Optional(count('A checksum of the data, which members compute faster than hash.')),
           usersOn: Type.Optional(flag('Whether the archive has authentication on.')),
           ofEarlierCluster: Type.Optional(flag('Whether the target was created again since the archive was taken.')),
           highestRevision: revision(

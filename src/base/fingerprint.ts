@@ -10,6 +10,4 @@ export interface Fingerprint {
    * hexadecimal.
    */
   readonly hash: string;
-  /** Only if it was asked for: a digest of the same data that needs no sorting. */
-  readonly sum?: string;
 }

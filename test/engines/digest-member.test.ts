@@ -27,7 +27,7 @@ async function digest(keys: readonly string[], maxValues: number) {
     maxValues,
     onHashed: (share) => spent.shares.push(share),
   });
-  expect([hash, spent.sent]).toEqual([(await hashKeysAt(store, store.revision)).digest(), store.keys]);
+  expect([hash, spent.sent]).toEqual([(await hashKeysAt(store, store.revision)).hash, store.keys]);
   return spent;
 }
 

@@ -160,7 +160,7 @@ describe('the embedded engine', () => {
       clusterId: 'cdf818194e3a8c32',
       cluster: 'demo',
       ...fingerprint,
-      sum: (await member.keyValues.sumKeys(22)).sum,
+      recordsHash: (await member.keyValues.hashKeys(22, { withRecordsHash: true })).recordsHash,
       createdAt: '2026-05-06T07:08:09.123Z',
       memberId: '8e9e05c52164694d',
       compactedRevision: 1,

@@ -57,17 +57,17 @@ test.each(['Embedded', versions.etcd] as const)('a changed or missing key shows 
     expect(found.hash).toBe(hash);
     return {
       isEqual: found.hash === archived.hash,
-      computesHash: reading.mock.calls.some(([, , options]) => options?.sum !== 'only'),
+      computesHash: reading.mock.calls.length > 0,
     };
   };
   expect(await compare(archive)).toEqual({ isEqual: true, computesHash: false });
   for (const other of [changed, larger]) expect(await compare(other)).toEqual({ isEqual: false, computesHash: true });
-  expect(await compare({ ...archive, recordsHash: undefined, sum: undefined })).toEqual({
+  expect(await compare({ ...archive, recordsHash: undefined })).toEqual({
     isEqual: true,
     computesHash: true,
   });
 
   await stack.adopt(patientClient({ endpoints: [url] }), (one) => one.close()).put({ key: Buffer.from('of a client') });
   expect(await compare(archive)).toEqual({ isEqual: true, computesHash: kind !== 'Embedded' });
-  expect(hashing).not.toHaveBeenCalled();
+  expect(hashing).toHaveBeenCalledTimes(kind === 'Embedded' ? 1 : 0);
 });

@@ -181,8 +181,6 @@ export interface MomentFacts {
   readonly hash: string;
   /** What `EngineProfile.raisedHash` takes. */
   readonly recordsHash: number;
-  /** The `KeySum`. `moment` computes it only with `--sum`. */
-  readonly sum?: string;
   /**
    * By when the revision was certainly reached. For `--last` in a store, the time up to which no write is missing. RFC
    * 3339, UTC.
@@ -420,7 +418,7 @@ export function isPutBackResult(outcome: JobOutcome): outcome is PutBackResult {
 
 const momentIn = (value: Record<string, unknown>) => ({
   ...pickNumbers(value, ['revision', 'keys', 'recordsHash', 'oldestRevision', 'newestRevision', 'newerChanges']),
-  ...pickStrings(value, ['hash', 'sum', 'reachedAt']),
+  ...pickStrings(value, ['hash', 'reachedAt']),
 });
 
 const changesIn = ({ changes }: Record<string, unknown>): Pick<ArchiveResult, 'changes'> =>

@@ -7,10 +7,8 @@ export interface EtcdStateFacts {
   readonly storageVersion?: string;
   /** Bytes that hold data, as the member reported. Defragmentation frees the rest. */
   readonly dbSizeInUse?: number;
-  /** For archives of etcd: what `StateHistory.recordsHash` gives at their revision. An archive may lack it. */
+  /** What `StateHistory.recordsHash` gives at the archive's revision. An archive may lack it. */
   readonly recordsHash?: number;
-  /** For archives of the embedded engine: the `KeySum` at their revision. An archive may lack it. */
-  readonly sum?: string;
   /** The embedded member that has sent the state, in hex. An archive may lack it. */
   readonly memberId?: string;
   /** How many keys have a lease. Absent if none has, or if they were not counted. */

@@ -111,7 +111,6 @@ function decodeFacts(value: unknown): ArchiveFacts {
     ...(storageVersion === '' ? {} : { storageVersion }),
     ...(facts.has('dbSizeInUse') ? { dbSizeInUse: facts.safe('dbSizeInUse') } : {}),
     ...(facts.has('recordsHash') ? { recordsHash: facts.safe('recordsHash') } : {}),
-    ...(facts.has('sum') ? { sum: facts.string('sum') } : {}),
     ...(facts.has('leasedKeys') ? { leasedKeys: facts.safe('leasedKeys') } : {}),
     ...(facts.has('memberId') ? { memberId: facts.string('memberId') } : {}),
     ...(facts.has('compactedRevision') ? { compactedRevision: facts.safe('compactedRevision') } : {}),

@@ -2,19 +2,17 @@
 import { createHash } from 'node:crypto';
 import type { Fingerprint } from '../../base/fingerprint.ts';
 import { RecordEncoder } from '../format/key-hash.ts';
-import { KeySum } from '../format/key-sum.ts';
 import { Piles } from '../format/piles.ts';
 import type { DigestOptions } from './digest/digest-file.ts';
 import { canSortAtOnce } from './digest/sort-buffer.ts';
 import type { KeyRanks } from './rebuild/kept-records.ts';
-import type { OnLive, StateHistory } from './state-history.ts';
+import type { StateHistory } from './state-history.ts';
 
 export interface MomentDigests extends Fingerprint {
   readonly recordsHash: number;
 }
 
 export interface MomentDigestOptions extends DigestOptions {
-  readonly withSum?: boolean | undefined;
   /** Of the state's newest revision. They save two passes. */
   readonly ranks?: KeyRanks | undefined;
 }
@@ -22,21 +20,13 @@ export interface MomentDigestOptions extends DigestOptions {
 export async function digestMoment(
   history: StateHistory,
   revision: number,
-  { withSum, ranks, ...options }: MomentDigestOptions,
+  { ranks, ...options }: MomentDigestOptions,
 ): Promise<MomentDigests> {
-  const sum = withSum ? new KeySum() : undefined;
-  const onLive = sum?.add.bind(sum);
-  const digests =
-    ranks && revision === history.newest && canSortAtOnce(ranks.sizeBytes, options.folder)
-      ? await digestRanked(history, ranks, options, onLive)
-      : await digestUnranked(history, revision, options, onLive);
-  return { ...digests, ...(sum && { sum: sum.digest() }) };
-}
-
-async function digestUnranked(history: StateHistory, revision: number, options: DigestOptions, onLive?: OnLive) {
+  if (ranks && revision === history.newest && canSortAtOnce(ranks.sizeBytes, options.folder))
+    return digestRanked(history, ranks, options);
   const live = history.places();
   const fingerprint = await history.fingerprint(revision, { ...options, live });
-  return { ...fingerprint, recordsHash: await history.recordsHash(revision, live, options.signal, onLive) };
+  return { ...fingerprint, recordsHash: await history.recordsHash(revision, live, options.signal) };
 }
 
 /** The pass for `recordsHash` also deals the records to piles, from which they are hashed in the order of keys. */
@@ -44,7 +34,6 @@ async function digestRanked(
   history: StateHistory,
   { byNumber, lengths }: KeyRanks,
   { folder, signal, onHashed }: DigestOptions,
-  onLive?: OnLive,
 ) {
   const revision = history.newest;
   const keys = lengths.length;
@@ -58,7 +47,6 @@ async function digestRanked(
     const [rank = keys, bytes] = [byNumber[number], encoder.encode(record, key, value)];
     if (bytes.length !== lengths[rank]) throw changedError(folder);
     piles.putNow(rank, bytes);
-    onLive?.(record, key, value, number);
     step();
   });
   if (steps !== keys) throw changedError(folder);

@@ -14,9 +14,7 @@ export const protobufFileName = "raftsman.proto";
 export interface HashKeysRequest {
   /** Hash at this revision. 0: the newest. */
   revision: number;
-  /** Which digests to compute. By default, only the hash. */
-  withSum: boolean;
-  withoutHash: boolean;
+  withRecordsHash: boolean;
 }
 
 /** The hash of the existing keys without their history. It is the same before and after a restore. */
@@ -28,8 +26,8 @@ export interface HashKeysResponse {
   hash: string;
   /** How many of the keys have a lease. */
   leasedKeys: number;
-  /** Hexadecimal: a KeySum of src/archives/format/key-sum.ts. */
-  sum: string;
+  /** If it was asked for: what HashKV gives once these keys are restored. */
+  recordsHash?: number | undefined;
 }
 
 export interface VolumeResponse {
@@ -38,7 +36,7 @@ export interface VolumeResponse {
 }
 
 function createBaseHashKeysRequest(): HashKeysRequest {
-  return { revision: 0, withSum: false, withoutHash: false };
+  return { revision: 0, withRecordsHash: false };
 }
 
 export const HashKeysRequest: MessageFns<HashKeysRequest> = {
@@ -46,11 +44,8 @@ export const HashKeysRequest: MessageFns<HashKeysRequest> = {
     if (message.revision !== 0) {
       writer.uint32(8).int64(message.revision);
     }
-    if (message.withSum !== false) {
-      writer.uint32(16).bool(message.withSum);
-    }
-    if (message.withoutHash !== false) {
-      writer.uint32(24).bool(message.withoutHash);
+    if (message.withRecordsHash !== false) {
+      writer.uint32(32).bool(message.withRecordsHash);
     }
     return writer;
   },
@@ -76,20 +71,12 @@ export const HashKeysRequest: MessageFns<HashKeysRequest> = {
             message.revision = longToNumber(reader.int64());
             continue;
           }
-          case 2: {
-            if (tag !== 16) {
+          case 4: {
+            if (tag !== 32) {
               break;
             }
 
-            message.withSum = reader.bool();
-            continue;
-          }
-          case 3: {
-            if (tag !== 24) {
-              break;
-            }
-
-            message.withoutHash = reader.bool();
+            message.withRecordsHash = reader.bool();
             continue;
           }
         }
@@ -106,7 +93,7 @@ export const HashKeysRequest: MessageFns<HashKeysRequest> = {
 };
 
 function createBaseHashKeysResponse(): HashKeysResponse {
-  return { header: undefined, revision: 0, keys: 0, hash: "", leasedKeys: 0, sum: "" };
+  return { header: undefined, revision: 0, keys: 0, hash: "", leasedKeys: 0, recordsHash: undefined };
 }
 
 export const HashKeysResponse: MessageFns<HashKeysResponse> = {
@@ -126,8 +113,8 @@ export const HashKeysResponse: MessageFns<HashKeysResponse> = {
     if (message.leasedKeys !== 0) {
       writer.uint32(40).int64(message.leasedKeys);
     }
-    if (message.sum !== "") {
-      writer.uint32(50).string(message.sum);
+    if (message.recordsHash !== undefined) {
+      writer.uint32(56).uint32(message.recordsHash);
     }
     return writer;
   },
@@ -185,12 +172,12 @@ export const HashKeysResponse: MessageFns<HashKeysResponse> = {
             message.leasedKeys = longToNumber(reader.int64());
             continue;
           }
-          case 6: {
-            if (tag !== 50) {
+          case 7: {
+            if (tag !== 56) {
               break;
             }
 
-            message.sum = reader.string();
+            message.recordsHash = reader.uint32();
             continue;
           }
         }

@@ -5,15 +5,18 @@
  */
 import { crc32c } from '../../base/crc/crc32c.ts';
 import { maxHeadBytes, writeLeaseField, writeRecordKey } from './etcd-records.ts';
-import { changesOf, type HistoryView, survives } from './history.ts';
+import { type Change, changesOf, type HistoryView, survives } from './history.ts';
 import { type Load, SlabReader } from './slabs.ts';
-import type { StateHash } from './types.ts';
+import type { Key, StateHash } from './types.ts';
 
 export type HashSteps = Generator<Load | undefined, StateHash>;
 
 const bytesPerStep = 262_144;
 /** Records are collected, because the checksum of many bytes at once is several times faster. */
 const scratchBytes = 65_536;
+/** About a millisecond of work without values. */
+export const recordsPerStep = 4_096;
+export const bucketName = new TextEncoder().encode('key');
 
 /** Whether any key exists at `revision`. */
 function anyLive(view: HistoryView, revision: number): boolean {
@@ -24,9 +27,39 @@ function anyLive(view: HistoryView, revision: number): boolean {
   return false;
 }
 
-/** Yields between steps of some hundred kilobytes. `compactRevision` must not be above `revision`. */
-export function* hashSteps(view: HistoryView, revision: number, compactRevision: number): HashSteps {
-  let crc = crc32c(0, new Uint8Array([0x6b, 0x65, 0x79])); // "key", the bucket's name
+/** Reads the index at the revision of the hash. Undefined once that revision is compacted. */
+type ReadIndex = (from: Key, max: number) => { readonly records: Change[]; readonly next: Key | undefined } | undefined;
+
+/** Whether the index has this many keys, in their order. If it can no longer be read, nothing speaks against it. */
+function* isIndexRight(readIndex: ReadIndex, keys: number): Generator<undefined, boolean> {
+  let left = keys;
+  let last: Key | undefined;
+  for (let from: Key | undefined = ''; from !== undefined; yield) {
+    const page = readIndex(from, recordsPerStep);
+    if (page === undefined) return true;
+    for (const { key } of page.records) {
+      if (last !== undefined && key <= last) return false;
+      last = key;
+    }
+    if (page.next !== undefined && page.next <= from) return false;
+    left -= page.records.length;
+    from = page.next;
+  }
+  return left === 0;
+}
+
+/**
+ * Yields between steps of some hundred kilobytes. `compactRevision` must not be above `revision`. A restore is compared
+ * where both are equal. There the hash also differs if the index does not lead to all records.
+ */
+export function* hashSteps(
+  view: HistoryView,
+  revision: number,
+  compactRevision: number,
+  readIndex: ReadIndex,
+): HashSteps {
+  let crc = crc32c(0, bucketName);
+  let records = 0;
   let scratch = new Uint8Array(scratchBytes);
   let used = 0;
   const reader = new SlabReader();
@@ -59,6 +92,9 @@ export function* hashSteps(view: HistoryView, revision: number, compactRevision:
     scratch.set(reader.read(change), used);
     used = writeLeaseField(scratch, used + change.size, change);
     work += maxBytes;
+    records++;
   }
-  return { hash: crc32c(crc, scratch, 0, used), hashRevision: revision, compactRevision };
+  crc = crc32c(crc, scratch, 0, used);
+  const isRight = revision !== compactRevision || (yield* isIndexRight(readIndex, records));
+  return { hash: isRight ? crc : ~crc >>> 0, hashRevision: revision, compactRevision };
 }

@@ -16,7 +16,8 @@ test('hashing values on the disk takes little of the heap, which the keys may ne
     const measure = () => (gc(), process.memoryUsage().heapUsed);
     const before = measure();
     let during;
-    const { keys } = await hashKeysAt({ page }, 1, undefined, (share) => share > 0.25 && (during ??= measure()));
+    const onHashed = (share) => share > 0.25 && (during ??= measure());
+    const { keys } = await hashKeysAt({ page }, 1, undefined, { onHashed });
     console.log(JSON.stringify({ keys, bytes: during - before }));`;
   const printed = execFileSync(process.execPath, ['--expose-gc', '--input-type=module', '--eval', script]);
   const { keys, bytes } = JSON.parse(printed.toString());

@@ -115,7 +115,7 @@ test('a member begins with an earlier revision of the archive, also of an etcd, 
   await client.put({ key: bytes('leased'), value: bytes('1'), lease: '7' });
   await client.compact(20);
   const { revision } = keyValues;
-  const [held, { keys, hash }] = [everyKey(keyValues), await keyValues.hashKeys()];
+  const [held, hashed] = [everyKey(keyValues), await keyValues.hashKeys()];
   const ended = withDefaults(LeaseRevokeRequest, { ID: '7' });
   await keyValues.propose(driver, 'leaseRevoke', ended, LeaseRevokeRequest.encode(ended).finish());
   await client.deleteRange({ key: bytes('k'), rangeEnd: bytes('l') });
@@ -135,7 +135,7 @@ test('a member begins with an earlier revision of the archive, also of an etcd, 
     };
     const restored = await begin('m1', revision);
     expect(everyKey(restored)).toEqual(held);
-    expect(await restored.hashKeys()).toEqual({ revision: revision + 1e9, keys, hash });
+    expect(await restored.hashKeys()).toEqual({ ...hashed, revision: revision + 1e9 });
     // The lease has ended since, and its time is unknown.
     expect([...restored.store.leases.values()]).toEqual([
       { id: '7', ttl: 60, remaining: 0, keys: new Set(['leased']) },

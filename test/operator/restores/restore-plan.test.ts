@@ -87,7 +87,7 @@ describe('a moment of a cluster', () => {
     expect(JSON.stringify(create)).toContain(
       JSON.stringify([
         ...['job', 'moment', '--prefix=default/lost/', '--before-deletion-of=/registry/$$(a) b'],
-        ...['--compact-above=214748364', '--sum', '--engine=Embedded', '--highest-of=default/c2/'],
+        ...['--compact-above=214748364', '--engine=Embedded', '--highest-of=default/c2/'],
       ]),
     );
     const job = jobOf('r-verify', owner, completeJob);

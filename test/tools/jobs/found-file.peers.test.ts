@@ -140,7 +140,11 @@ test.each(Object.entries(places))('of %s can also start a member of the embedded
     '--restore-archive-once',
   ];
   const state = await openData(join(folder, name), own);
-  expect(await state.hashKeys()).toEqual({ ...held, revision: etcdProfile.restoredRevision(held.revision) });
+  expect(await state.hashKeys()).toEqual({
+    ...held,
+    leasedKeys: expect.any(Number),
+    revision: etcdProfile.restoredRevision(held.revision),
+  });
 });
 
 describe('other files are refused for good, with the reason', () => {

@@ -88,7 +88,7 @@ describe('a job', () => {
       compactedRevision: 1,
       keys: 30,
       hash,
-      sum: expect.stringMatching(/^[0-9a-f]{64}$/),
+      recordsHash: expect.any(Number),
       sizeBytes: archive.sizeBytes,
       checksum: inHex(archive.checksum),
       engine: 'Embedded',
@@ -242,8 +242,8 @@ describe('a job', () => {
     const key = 'ns/demo/a-0badcafe.snap';
     const beside = join(folder, 'prod/ns/demo/a-0badcafe.json');
     const save = ['save', `--endpoints=${member.url}`, '--cluster=demo', `--key=${key}`, '--once'];
-    // A restore takes the sum from the archive that it verifies, so the facts have none.
-    const { key: _, sum: _sum, ...result } = (await job(...save)).outcome as ArchiveResult;
+    // A restore takes recordsHash from the archive that it verifies, so the facts have none.
+    const { key: _, recordsHash: _records, ...result } = (await job(...save)).outcome as ArchiveResult;
     const facts = async () => JSON.parse(await readFile(beside, 'utf8'));
     expect(await facts()).toEqual({ version: 1, ...result });
     const verification = { mode: 'Checksum', time: '2026-12-21T18:00:00Z' };

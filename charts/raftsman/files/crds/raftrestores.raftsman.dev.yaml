@@ -7,7 +7,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "756"
+    raftsman.dev/extent: "755"
 spec:
   group: raftsman.dev
   names:
@@ -3115,15 +3115,11 @@ spec:
                       minimum: 0
                       maximum: 9007199254740991
                     recordsHash:
-                      description: A checksum of the data, which members of etcd compute faster than hash.
+                      description: A checksum of the data, which members compute faster than hash.
                       type: integer
                       format: int64
                       minimum: 0
                       maximum: 9007199254740991
-                    sum:
-                      description: A hash of the same data, which embedded members compute without sorting them.
-                      type: string
-                      maxLength: 128
                     usersOn:
                       description: Whether the archive has authentication on.
                       type: boolean

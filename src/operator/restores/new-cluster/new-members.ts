@@ -87,7 +87,7 @@ export function restoredMembers(deps: Dependencies, wake: (key: Key) => void): R
       const engine = deps.engine(target.spec.engine.type);
       const { revision } = archive;
       // A restore test has time for the stronger hash.
-      const archived = { ...archive, revision, ...(!isLasting(restore) && { recordsHash: undefined, sum: undefined }) };
+      const archived = { ...archive, revision, ...(!isLasting(restore) && { recordsHash: undefined }) };
       const shares = hashedShares.get(key) ?? new Map<string, number>();
       hashedShares.set(key, shares);
       const reached = pods.flatMap((pod) => {

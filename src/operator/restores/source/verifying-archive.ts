@@ -324,7 +324,6 @@ function acceptArchive(observed: Verifying, archive: Archive, result: ArchiveRes
     sizeBytes,
     ...(stateBytes !== undefined && { stateBytes }),
     ...(result.recordsHash !== undefined && { recordsHash: result.recordsHash }),
-    ...(result.sum !== undefined && { sum: result.sum }),
     ...archiveFacts(result),
     ...describeForTarget(observed, receiver, result),
   };

@@ -9,7 +9,7 @@ import { stateForms } from '../../../../src/archives/state/state-forms.ts';
 import { MvccStore } from '../../../../src/member/mvcc/store.ts';
 import { hashKeysAt } from '../../../../src/member/state/hash-keys.ts';
 import { ValueFile } from '../../../../src/member/storage/value-file.ts';
-import { put } from '../../../member/mvcc/operations.ts';
+import { hashOf, put } from '../../../member/mvcc/operations.ts';
 import { newFolder } from '../../../setup/folder.ts';
 import { sampleMeta } from '../../format/samples.ts';
 import { fingerprintAt } from '../random-store.ts';
@@ -65,11 +65,16 @@ test.each([
   fill(own);
   [room.free, options.folder] = [free, lentFolder];
   const shares: number[] = [];
-  const hashing = hashKeysAt(own, own.revision, values, (share) => shares.push(share));
+  const hashing = hashKeysAt(own, own.revision, values, {
+    onHashed: (share) => shares.push(share),
+    withRecordsHash: true,
+  });
   own.put(put('k1', 'later'));
   own.compact(own.revision);
   while (own.sweep());
-  expect((await hashing).digest()).toBe(expected.hash);
+  const restored = fill();
+  restored.compact(restored.revision);
+  expect(await hashing).toMatchObject({ hash: expected.hash, recordsHash: hashOf(restored).hash });
   expectProgress(shares);
 });
 

@@ -21,7 +21,7 @@ import { jobsOf } from '../store-jobs.ts';
 import { startMember } from './rebuilt-moments.ts';
 
 const roomy = '--compact-above=1000000000';
-const moment = ['moment', `--prefix=${archivesPrefix}`, '--last', '--sum'];
+const moment = ['moment', `--prefix=${archivesPrefix}`, '--last'];
 let source: Single;
 let followed: Followed;
 let base: ArchiveResult;
@@ -75,9 +75,10 @@ const fetchMoment = (limit = roomy) => fetch(`--changes=${found.changes!.folder}
 
 describe('a short history', () => {
   test('changes none of the digests', async () => {
-    const { hash, sum, keys, recordsHash } = (await followed.job(...moment)).outcome as ArchiveResult;
-    expect(found).toMatchObject({ hash, sum, keys, recordsHash });
-    expect(found).toMatchObject({ ...(await source.keyValues.hashKeys()), ...(await source.keyValues.sumKeys()) });
+    const { hash, keys, recordsHash } = (await followed.job(...moment)).outcome as ArchiveResult;
+    expect(found).toMatchObject({ hash, keys, recordsHash });
+    const ofMember = await source.keyValues.hashKeys(0, { withRecordsHash: true });
+    expect(ofMember).toMatchObject({ revision: found.revision, hash, keys, recordsHash });
   });
 
   test.each([
@@ -89,7 +90,7 @@ describe('a short history', () => {
     const { ino } = statSync(path);
     for (const member of [await start(), await start()]) {
       expect(everyKey(member)).toEqual(everyKey(source.keyValues));
-      expect((await member.sumKeys()).sum).toBe(found.sum);
+      expect((await member.hash()).hash).toBe(found.recordsHash);
       expect([...member.store.leases.values()]).toMatchObject([{ id: '7', ttl: 3600 }]);
     }
     const snapshot = readdirSync(folder, { recursive: true, encoding: 'utf8' }).find((one) =>
@@ -120,7 +121,7 @@ test('a member that was killed after the rename starts without fetching again', 
   expect(existsSync(path)).toBe(false);
   const flags = [`--data-dir=${folder}`, `--restore-archive=${path}`, `--restore-until=${found.revision}`];
   await using member = await startMember('Embedded', ...flags, '--restore-archive-once');
-  const digests = await member.client.hashKeys({ revision: 0, withSum: false, withoutHash: false });
+  const digests = await member.client.hashKeys({ revision: 0, withRecordsHash: false });
   expect(digests).toMatchObject({ revision: found.revision! + 1e9, hash: found.hash });
   expect(readdirSync(folder).filter((name) => name.startsWith('fetched'))).toEqual([]);
 });
@@ -140,14 +141,14 @@ describe('a flipped bit', () => {
     expect(existsSync(path)).toBe(true);
   });
 
-  test('that the CRC covers shows in the sum, for which no value is sorted', async () => {
+  test('that the CRC covers shows in the quick digest, for which no value is sorted', async () => {
     const { path, start } = await fetchMoment();
     await change(path, (bytes) => {
       const end = Number(flip(bytes, 'old 30;').readBigUInt64LE(9)) - 4;
       bytes.writeUInt32LE(crc32c(0, bytes, 0, end), end);
       return bytes;
     });
-    expect((await (await start()).sumKeys()).sum).not.toBe(found.sum);
+    expect((await (await start()).hash()).hash).not.toBe(found.recordsHash);
   });
 
   test.each([
@@ -159,7 +160,7 @@ describe('a flipped bit', () => {
     await change(path, damage);
     await expect(start()).rejects.toMatchObject({ code: 'NODE_ARCHIVE_UNUSABLE' });
     writeFileSync(path, whole);
-    expect((await (await start()).sumKeys()).sum).toBe(base.sum);
+    expect((await (await start()).hash()).hash).toBe(base.recordsHash);
   });
 });
 

@@ -83,7 +83,7 @@ type Found = ArchiveResult & MomentFacts & Required<Pick<ArchiveResult, 'changes
 const roomy = '--compact-above=1000000000';
 
 export async function findMoment({ job }: Followed, { revision, fingerprint }: Said): Promise<Found> {
-  const { outcome } = await job('moment', `--prefix=${archivesPrefix}`, `--revision=${revision}`, roomy, '--sum');
+  const { outcome } = await job('moment', `--prefix=${archivesPrefix}`, `--revision=${revision}`, roomy);
   expect(outcome).toMatchObject({ ...fingerprint, changes: { folder: expect.any(String), count: expect.any(Number) } });
   return outcome as Found;
 }
@@ -170,8 +170,6 @@ export async function expectRestored({ version }: RealMember, followed: Followed
     `--restore-until=${until}`,
     `--restore-revision=${restoredRevision(until)}`,
   );
-  const summed = await embedded.client.hashKeys({ revision: 0, withSum: true, withoutHash: true });
-  expect(summed).toMatchObject({ sum: found.sum, hash: '' });
   const granted = await expectData(embedded.client, 'Embedded');
 
   const access = { env: followed.store.list, volumeMounts: [], volumes: [] };
