@@ -1,5 +1,6 @@
 /** Whether the members that have started with new data all have the same, right ones. */
 
+import type { RaftRestore } from '../../../api/restore.ts';
 import { compareBeginnings, isSameBeginning, leaseLimitOf, pickRules, raisedAbove } from '../../../base/lineage.ts';
 import { quorumOf } from '../../../engines/engine.ts';
 import { SHORT_LEASES } from '../../resources/replacement/restore-rules.ts';
@@ -8,7 +9,7 @@ import { beginningAt } from '../replacement/replaced-members.ts';
 import type { RestorePlan } from '../restore-types.ts';
 import { describeSilence, hasReportedData, listHopeless } from './absent-members.ts';
 import type { Pending, Underway } from './replacement-steps.ts';
-import { ABSENT_MS, hasTakenWrites, listBeginners, namesOf, recordStep } from './replacement-steps.ts';
+import { ABSENT_MS, expectHashAt, hasTakenWrites, listBeginners, namesOf, recordStep } from './replacement-steps.ts';
 
 export function compareMembers(underway: Underway): RestorePlan | Pending {
   const { replacement, ageMs } = underway;
@@ -31,19 +32,25 @@ export function compareMembers(underway: Underway): RestorePlan | Pending {
   return recordStep(underway, next, 'the data of the members are equal. Clients are let in', { endedKeys });
 }
 
+/** Whether only `hash` can compare the members with the archive. An undo has no archive, and so no hash. */
+export function lacksQuickDigest({ status }: RaftRestore): boolean {
+  const { lineage, failure, expectedHash } = status?.replacement ?? {};
+  const isRestored = lineage !== undefined && failure === undefined;
+  return isRestored && expectedHash === undefined && status?.archive?.hash !== undefined;
+}
+
 function compareKeys(underway: Underway, compared: readonly ReplacedMember[]): Pending | undefined {
   const { restore, replacement, state } = underway;
-  const { expectedHash } = replacement;
-  const first = expectedHash ?? compared[0]?.data?.hash;
-  const doubtful = compared.filter(({ data }) => data?.hash !== first);
-  if (doubtful.length === 0) return undefined;
+  const first = replacement.expectedHash ?? compared[0]?.data?.hash;
+  const doubtful = namesOf(compared.filter(({ data }) => data?.hash !== first)).join(', ');
+  if (doubtful === '' && !lacksQuickDigest(restore)) return undefined;
   // An etcd that has started again may have another hash for the same data. So these are read whole before they count
   // as different.
   if (compared.some(({ data }) => data?.content === undefined)) {
-    const names = namesOf(doubtful).join(', ');
+    const why = doubtful ? `${doubtful} may differ` : 'the archive has no quicker digest';
     return {
-      message: `the data of the members are read, because ${names} may differ`,
-      failure: `the data of ${names} may differ, and could not be read`,
+      message: `the data of the members are read, because ${why}`,
+      failure: `the data of ${doubtful ? `${why}, and` : 'the members'} could not be read`,
     };
   }
   const { hash: verified } = restore.status?.archive ?? {};
@@ -51,7 +58,7 @@ function compareKeys(underway: Underway, compared: readonly ReplacedMember[]): P
   const right = state.data === 'restored' && verified?.length === content.length ? verified : content;
   const differing = compared.filter(({ data }) => data?.content !== right);
   if (differing.length === 0) return undefined;
-  const message = `the data of ${namesOf(differing).join(', ')} differ from ${expectedHash === undefined ? `those of ${compared[0]?.name}` : 'what was verified'}`;
+  const message = `the data of ${namesOf(differing).join(', ')} differ from ${right === verified ? 'what was verified' : `those of ${compared[0]?.name}`}`;
   return { message, failure: message, isHopeless: true };
 }
 
@@ -93,7 +100,9 @@ function compareBeginners(underway: Underway, compared: readonly ReplacedMember[
   return recordStep(
     underway,
     {
-      ...(state.data === 'old' ? { step: 'Returning', failure: state.failure } : { step: 'Replacing' }),
+      ...(state.data === 'old'
+        ? { step: 'Returning', failure: state.failure }
+        : { step: 'Replacing', ...expectHashAt(underway, lineage.revision) }),
       lineage,
       before,
     },

@@ -80,15 +80,20 @@ export function beginReplacing(
     origin: goal.origin,
     ...rules,
   };
-  const { recordsHash } = status?.moment ?? status?.archive ?? {};
-  const profile = profileOf(observed.target.spec.engine.type);
-  const expected = recordsHash === undefined ? {} : { expectedHash: profile.raisedHash(recordsHash, raised) };
+  const expected = expectHashAt(observed, raised);
   return recordStep(
     observed,
     { ...status?.replacement, ...(server && { server }), step: 'Replacing', lineage, before, ...expected },
     `${members.join(', ')} ${members.length === 1 ? 'starts' : 'start'} with the data of revision ${goal.revision}`,
     { backupUsers, ...(!status?.archive && { archive: { revision: goal.revision } }) },
   );
+}
+
+/** What members report for the restored data if they begin at this revision. Empty if the archive does not tell. */
+export function expectHashAt({ restore, target }: WithCluster, revision: number): Pick<Replacement, 'expectedHash'> {
+  const { recordsHash } = restore.status?.moment ?? restore.status?.archive ?? {};
+  const { raisedHash } = profileOf(target.spec.engine.type);
+  return recordsHash === undefined ? {} : { expectedHash: raisedHash(recordsHash, revision) };
 }
 
 /** Nothing was replaced yet: clients are let in again, and the cluster is as it was. */

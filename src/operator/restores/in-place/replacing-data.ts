@@ -21,7 +21,7 @@ import type { Questions, ReplacedMember, ReplacedMembers } from '../replacement/
 import { planProgress, planWait } from '../restore-status.ts';
 import type { RestorePlan } from '../restore-types.ts';
 import { describeSilence, hasReportedData, listHopeless } from './absent-members.ts';
-import { compareMembers } from './comparing-members.ts';
+import { compareMembers, lacksQuickDigest } from './comparing-members.ts';
 import { goalOf } from './goal.ts';
 import { endWithoutWrites, letClientsIn, mayOpen } from './letting-clients-in.ts';
 import type { Pending, Underway } from './replacement-steps.ts';
@@ -324,6 +324,7 @@ export function questionsOf(
     revision: step === 'Opening' ? undefined : revision,
     lineage: state.kind === 'abandoned' ? undefined : lineage?.number,
     expectedHash,
+    needsContent: lacksQuickDigest(restore),
     endsLeases: leaseLimitOf(lineage) !== undefined,
     move: moves ? step : undefined,
   };

@@ -92,7 +92,7 @@ export interface ReplacedMember {
   /** The hash of its data at the revision that matters now, or why there is none. */
   readonly data?: CallFailure & {
     readonly hash?: number;
-    /** The hash of its fingerprint. Requested if the other hashes differ. */
+    /** The hash of its fingerprint. Requested if the other hashes differ, or cannot tell. */
     readonly content?: string;
   };
 }
@@ -124,6 +124,8 @@ export interface Questions {
   readonly lineage?: number | undefined;
   /** The hash that they must have. */
   readonly expectedHash?: number | undefined;
+  /** Whether their data are read whole even if their hashes agree. */
+  readonly needsContent?: boolean;
   /** Whether their data are read whole in any case. Then they are not asked for a hash. */
   readonly isWhole?: boolean;
   /** Whether their lineage ends leases. They are then asked how many keys that has deleted. */
@@ -180,7 +182,7 @@ export function replacedMembers(deps: Dependencies, wake: (key: Key) => void): R
         forget(key);
         return { members: [], pollingMs: 0, takesWrites: false };
       }
-      const { step, revision, expectedHash, isWhole = false, move } = questions;
+      const { step, revision, expectedHash, needsContent, isWhole = false, move } = questions;
       if (steps.get(key)?.step !== step) steps.set(key, { step, at: deps.clock.monotonic() });
       const engine = deps.engine(target.spec.engine.type);
       const reached = pods.flatMap((pod) => {
@@ -216,24 +218,27 @@ export function replacedMembers(deps: Dependencies, wake: (key: Key) => void): R
         reached.map(({ id, of, endpoint }) => ({ id, of, again, ask: (signal) => look(engine, endpoint, signal) })),
       );
       const compares = revision === undefined ? [] : present;
+      // A hash could stop the writes of an etcd for a minute, so it waits until there are none.
+      const mustBeShut = move === 'Shutting' && target.spec.engine.type === 'Etcd';
+      const awaitQuiet = (endpoint: Endpoint, signal: AbortSignal) => awaitAnswer(engine, endpoint, signal, mustBeShut);
       hashes.ask(
         key,
         (isWhole ? [] : compares).map(({ id, of, endpoint }) => ({
           id,
           of: `${of} ${revision}`,
           ask: async (signal) =>
-            (await engine.recordsHash(endpoint, revision!, await awaitAnswer(engine, endpoint, signal))).hash,
+            (await engine.recordsHash(endpoint, revision!, await awaitQuiet(endpoint, signal))).hash,
         })),
       );
       const known = [...hashes.answers(key).values()].map(({ value }) => value);
-      const differ = isWhole || new Set([expectedHash, ...known].filter((hash) => hash !== undefined)).size > 1;
+      const differ = new Set([expectedHash, ...known].filter((hash) => hash !== undefined)).size > 1;
       fingerprints.ask(
         key,
-        (differ ? compares : []).map(({ id, of, endpoint }) => ({
+        (isWhole || needsContent || differ ? compares : []).map(({ id, of, endpoint }) => ({
           id,
           of: `${of} ${revision}`,
           ask: async (signal) =>
-            (await engine.fingerprint(endpoint, revision, await awaitAnswer(engine, endpoint, signal))).hash,
+            (await engine.fingerprint(endpoint, revision, await awaitQuiet(endpoint, signal))).hash,
         })),
       );
       const [now, monotonic] = [new Date(deps.clock.now()), deps.clock.monotonic()];
@@ -354,8 +359,9 @@ async function look(engine: Engine, endpoint: Endpoint, signal: AbortSignal): Pr
  * Once gRPC has found a port closed a few times, it waits a second before it tries again, and clients would wait with
  * it.
  */
-async function awaitAnswer(engine: Engine, endpoint: Endpoint, signal: AbortSignal) {
-  await engine.status(endpoint, { signal, timeoutMs: CALL_TIMEOUT_MS });
+async function awaitAnswer(engine: Engine, endpoint: Endpoint, signal: AbortSignal, mustBeShut: boolean) {
+  const status = await engine.status(endpoint, { signal, timeoutMs: CALL_TIMEOUT_MS });
+  if (mustBeShut && !keepsClientsOut(status)) throw new Error('it still takes writes');
   return { signal, timeoutMs: WHOLE_READ_MS };
 }
 

@@ -269,6 +269,12 @@ describe('the data of an existing cluster are replaced', () => {
     expect(world.status.lineage).toBe(3);
   });
 
+  test('and given back if the only member differs from an archive that has no quick digest', () => {
+    const world = new World({ size: 1, wrong: 0 }).run();
+    expect(world.outcome).toMatch(/^the data of c-0 differ from what was verified.* It has the data again/);
+    expect(world.holds).toEqual(['first']);
+  });
+
   const troubles = fc.record(
     {
       away: fc.record({ member: fc.nat(2), from: fc.nat(40), forSeconds: fc.constantFrom(3, 20, 90, 100_000) }),

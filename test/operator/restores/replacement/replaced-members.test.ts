@@ -51,6 +51,32 @@ test('a member is asked for its hash as soon as it answers, and not before, with
   polls.close();
 });
 
+test('an etcd that still takes writes is not asked for its hash', async () => {
+  const clock = manualClock();
+  const alarms: object[] = [];
+  let asked = 0;
+  const engine = {
+    status: async () => ({ memberId: 'a', revision: 9, isLearner: false, alarms, members: [] }),
+    shut: async () => {},
+    recordsHash: async () => ({ hash: ++asked }),
+  };
+  const certificates = { endpoint: () => ({ url: 'https://c-0:2379' }) };
+  const polls = replacedMembers({ clock, engine: () => engine, certificates } as never, () => {});
+  const cluster = { spec: { engine: { type: 'Etcd' } } } as never;
+  const pods = [{ metadata: { name: 'c-0', uid: 'u' }, spec: {} }] as never;
+  const countAsked = async () => {
+    for (let round = 0; round < 2; round++) {
+      polls.poll('ns/r', { step: 'Shutting', move: 'Shutting', revision: 7 }, cluster, pods);
+      await clock.advance(1_000);
+    }
+    return asked;
+  };
+  expect(await countAsked()).toBe(0);
+  alarms.push({ type: 'Shut', memberId: '73687574' });
+  expect(await countAsked()).toBe(1);
+  polls.close();
+});
+
 test.each([
   [formatDisarmed(2), { kind: 'disarmed', keptLineage: 2 }],
   [notShutWords, { kind: 'notShut' }],
