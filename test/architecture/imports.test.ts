@@ -22,7 +22,7 @@ const folders = (of: (file: string) => string) =>
 const isBelow = (file: string, place: string) => file === place || file.startsWith(`${place}/`);
 
 const MAX_LINES = 10_000;
-const pureBase = ['base/crc', 'base/time-units.ts', 'base/varint.ts'];
+const pureBase = ['base/crc', 'base/sort-keys.ts', 'base/time-units.ts', 'base/varint.ts'];
 /** They import no file of another module, except for those of `pureBase`. */
 const pure = ['member/raft', 'member/mvcc', ...pureBase, 'operator/schedule', 'api'];
 

@@ -51,8 +51,16 @@ export function* readRecords(
   const { pageSize, sizeBytes, isCopy } = pages;
   const file = new ReadAhead(pages.fd, sizeBytes);
   const buffers: Buffer[] = [];
-  const last = Buffer.alloc(revisionBytes);
-  const record = { page: last as Buffer, from: 0, length: 0, position: 0, revision: 0, sub: 0, isTombstone: false };
+  const last = { revision: -1, sub: 0 };
+  const record = {
+    page: Buffer.of() as Buffer,
+    from: 0,
+    length: 0,
+    position: 0,
+    revision: 0,
+    sub: 0,
+    isTombstone: false,
+  };
   let left = Math.ceil(sizeBytes / pageSize);
 
   function read(depth: number, position: number, length: number): Buffer {
@@ -104,10 +112,11 @@ export function* readRecords(
         yield* walk({ page: numberAt(page, base + 8) }, depth + 1, page.subarray(keyAt, valueAt));
         continue;
       }
-      if (page.compare(last, 0, revisionBytes, keyAt, keyAt + revisionBytes) <= 0)
+      record.sub = page.readUInt32BE(keyAt + 9) * 2 ** 32 + page.readUInt32BE(keyAt + 13);
+      if ((record.revision - last.revision || record.sub - last.sub) <= 0)
         throw new CorruptBoltError(`the revisions in the page at byte ${position} are out of order`);
-      page.copy(last, 0, keyAt, keyAt + revisionBytes);
-      record.sub = page.readUInt32BE(keyAt + 13);
+      last.revision = record.revision;
+      last.sub = record.sub;
       record.page = page;
       record.from = valueAt;
       record.length = valueLength;
