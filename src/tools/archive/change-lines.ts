@@ -1,5 +1,6 @@
 /** The lines of `raftsman archive log` and of the plugin's `changes`, for people and for programs. */
 
+import { isUtf8 } from 'node:buffer';
 import { timestamp } from '../../api/timestamp.ts';
 import type { ObjectKey } from '../../archives/kubernetes/object-keys.ts';
 
@@ -125,8 +126,7 @@ export function keyText(key: Buffer): string {
   const text = key.toString();
   // Most keys are plain, and a test of their characters is quick.
   if (/^[!#-[\]-~]+$/.test(text)) return text;
-  if (isText(key, text))
-    return /[\s"\\\p{C}]/u.test(text) ? `"${text.replace(/["\\\p{C}]/gu, escapeCharacter)}"` : text;
+  if (isUtf8(key)) return /[\s"\\\p{C}]/u.test(text) ? `"${text.replace(/["\\\p{C}]/gu, escapeCharacter)}"` : text;
   const bytes = Array.from(key, (byte) => (byte < 0x7f ? String.fromCharCode(byte) : hexEscape(byte)));
   return `"${bytes.map((character) => (character.length > 1 ? character : character.replace(/["\\\p{C}]/u, escapeCharacter))).join('')}"`;
 }
@@ -137,7 +137,7 @@ export const escapeControls = (text: string): string => text.replace(/[^\P{C}\n\
 /** The same for bytes that may be no text. */
 export function escapeBytes(bytes: Buffer): string {
   const text = bytes.toString();
-  if (isText(bytes, text)) return escapeControls(text);
+  if (isUtf8(bytes)) return escapeControls(text);
   return bytes.toString('latin1').replace(/[^ -~\n\t]/g, (character) => hexEscape(character.charCodeAt(0)));
 }
 
@@ -148,8 +148,6 @@ function escapeCharacter(character: string): string {
 }
 
 const hexEscape = (byte: number): string => `\\x${byte.toString(16).padStart(2, '0')}`;
-
-export const isText = (key: Buffer, text: string): boolean => Buffer.from(text).equals(key);
 
 /** JSON escapes only the first 32 control characters, and a key may have any. */
 export const escapeJson = (json: string): string =>
@@ -169,7 +167,7 @@ export function changeData({ time, key, bytes, what, diff, ...change }: ListedCh
     ...(time?.by === undefined ? {} : { madeBy: timestamp(new Date(Math.ceil(time.by / 1000) * 1000)) }),
     what,
     // Bytes that are no text, in Base64.
-    ...(isText(key, text) ? { key: text } : { keyBytes: key.toString('base64') }),
+    ...(isUtf8(key) ? { key: text } : { keyBytes: key.toString('base64') }),
     ...change,
     ...(what === 'put' ? { bytes } : {}),
     ...(diff && { ...(diff.author !== undefined && { author: diff.author }), diff: diff.lines }),

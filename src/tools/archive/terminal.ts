@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { isatty } from 'node:tty';
 import type { TokenSource } from '../../archives/stores/access-token.ts';
 import type { Environment, StoreSpec } from '../../archives/stores/store.ts';
@@ -14,6 +15,8 @@ export interface Terminal {
   readonly stdout: (text: string) => void;
   /** Writes to the same place as `stdout`. Absent if that is a terminal, where bytes could do harm. */
   readonly writeBytes?: ((bytes: Uint8Array) => void) | undefined;
+  /** Resolves when the reader of `stdout` has caught up. */
+  readonly drain?: () => Promise<unknown>;
   readonly stderr: (text: string) => void;
   /** Takes the lines beside the output. Default: `stderr`, behind the program's name. */
   readonly note?: (text: string) => void;
@@ -45,6 +48,7 @@ export function outliveTerminal(): void {
 export const terminal: Terminal = {
   stdout: (text) => void process.stdout.write(text),
   writeBytes: isatty(1) ? undefined : (bytes) => void process.stdout.write(bytes),
+  drain: async () => process.stdout.writableNeedDrain && once(process.stdout, 'drain'),
   stderr: (text) => void process.stderr.write(text),
   showsProgress: isatty(2),
   columns: isatty(1) ? process.stdout.columns : undefined,

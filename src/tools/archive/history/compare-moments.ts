@@ -1,5 +1,6 @@
 /** Finds the keys whose values differ between two moments. It keeps a hash of each selected value, and no value. */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
+import { runYielding } from '../../../archives/state/digest/digest-file.ts';
 import { type IsWanted, type ListedKey, mapKeysAt } from '../../../archives/state/records-at.ts';
 import type { ChangeHistory } from '../../../archives/state/state-history.ts';
 
@@ -24,9 +25,11 @@ export interface Difference {
 export async function compareMoments(from: Side, to: Side, signal?: AbortSignal): Promise<Difference[]> {
   const take = (listed: ListedKey, readValue: () => Buffer) => ({
     listed,
-    hash: createHash('sha256').update(readValue()).digest('base64'),
+    hash: hash('sha256', readValue(), 'base64'),
   });
-  const read = ({ history, revision, isWanted }: Side) => mapKeysAt(history, revision, isWanted, take, signal);
+  const mayDiffer = from.history === to.history ? await findWritten(from, to, signal) : () => true;
+  const read = ({ history, revision, isWanted }: Side) =>
+    mapKeysAt(history, revision, (key) => mayDiffer(key) && isWanted(key), take, signal);
   const earlier = await read(from);
   const later = await read(to);
   const keys = [...new Set([...earlier.keys(), ...later.keys()])];
@@ -38,4 +41,16 @@ export async function compareMoments(from: Side, to: Side, signal?: AbortSignal)
       const after = later.get(key)?.listed;
       return { what: before === undefined ? 'added' : after === undefined ? 'deleted' : 'changed', key, before, after };
     });
+}
+
+/** Within one history, only a key that was written between the two moments can differ. */
+async function findWritten(from: Side, to: Side, signal: AbortSignal | undefined): Promise<IsWanted> {
+  const written = new Set<string>();
+  const changes = to.history.changes((buffer, { keyAt, keyEnd }, revision) => {
+    if (revision > from.revision === revision > to.revision) return;
+    const key = buffer.toString('latin1', keyAt, keyEnd);
+    if (from.isWanted(key) || to.isWanted(key)) written.add(key);
+  });
+  await runYielding(changes, signal);
+  return (key) => written.has(key);
 }

@@ -69,7 +69,7 @@ export async function printMoment(looking: Looking, { past, selected }: ReadView
   // Nothing is printed if a named one cannot be.
   const named = selected.names.length > 0 ? [...objects] : undefined;
   if (named?.length === 1 && selected.names.length === 1) return printData(io, named[0]!, output);
-  printItems(io, (items) => ({ apiVersion: 'v1', kind: 'List', items }), named ?? objects, output);
+  return printItems(io, (items) => ({ apiVersion: 'v1', kind: 'List', items }), named ?? objects, output);
 }
 
 async function checkFound(looking: Looking, past: ReadPast, selected: Selected, found: ReadonlyMap<string, unknown>) {

@@ -9,6 +9,7 @@ import type { Terminal } from '../terminal.ts';
 const widestCell = 60;
 /** How many lines are written at once. */
 const blockLines = 1000;
+const blockCharacters = 64 << 10;
 
 /** The cells are harmless already. A column that only the head fills is left out. */
 export function printTable(io: Terminal, head: readonly string[], rows: readonly (readonly string[])[]): void {
@@ -31,9 +32,9 @@ export function printTable(io: Terminal, head: readonly string[], rows: readonly
     );
 }
 
-/** JSON escapes only the first 32 control characters. */
+/** JSON escapes only the first 32 control characters. The test for ASCII is the quicker one, so it comes first. */
 export const escapeInJson = (json: string): string =>
-  json.replace(/[^\P{C}\n]/gu, (character) =>
+  json.replace(/[^\n -~](?<=\p{C})/gu, (character) =>
     character
       .split('')
       .map((unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`)
@@ -49,22 +50,27 @@ const printText = (io: Terminal, text: string): void => io.stdout(io.writeBytes 
 
 export const printData = (io: Terminal, data: object, form: DataForm): void => printText(io, formatData(data, form));
 
-/** The same for `wrap(items)`, which has them in a field of its own. Only one item is in memory at a time. */
-export function printItems(
+/** The same for `wrap(items)`, which has them in a field of its own. Only a few items are in memory at a time. */
+export async function printItems(
   io: Terminal,
   wrap: (items: readonly unknown[]) => object,
   items: Iterable<object>,
   form: DataForm,
-): void {
+): Promise<void> {
   const [head = '', tail = ''] = formatData(wrap(['ITEM']), form).split(form === 'json' ? '"ITEM"' : '- ITEM\n');
   const format = (item: object) =>
     form === 'json' ? formatData(item, form).trimEnd().replaceAll('\n', '\n    ') : formatYaml([item]);
   let before: string | undefined;
+  let block = '';
   for (const item of items) {
-    printText(io, (before ?? head) + format(item));
+    block += (before ?? head) + format(item);
     before = form === 'json' ? ',\n    ' : '';
+    if (block.length < blockCharacters) continue;
+    printText(io, block);
+    block = '';
+    await io.drain?.();
   }
-  printText(io, before === undefined ? formatData(wrap([]), form) : tail);
+  printText(io, before === undefined ? formatData(wrap([]), form) : block + tail);
 }
 
 /** A file or a pipe gets the bytes as they are. */

@@ -1,5 +1,6 @@
 /** Selects all keys of one revision for a put-back: one request may have changed many. */
-import { isText, type ListedChange } from '../change-lines.ts';
+import { isUtf8 } from 'node:buffer';
+import type { ListedChange } from '../change-lines.ts';
 
 /** A RaftRestore accepts at most this many names. */
 const MAX_NAMES = 64;
@@ -35,7 +36,7 @@ export class RevisionKeys {
     const mode = modes[this.#mode];
     // A client may have deleted a prefix key by key.
     if (mode === undefined && listedPrefix !== '') return { prefix: listedPrefix, mode };
-    const isTypable = (key: Buffer) => isText(key, `${key}`) && !/\p{C}/u.test(`${key}`);
+    const isTypable = (key: Buffer) => isUtf8(key) && !/\p{C}/u.test(`${key}`);
     const names = this.#keys.length <= MAX_NAMES && this.#keys.every(isTypable) ? this.#keys.map(String) : undefined;
     const prefix = `${this.#keys[0]!.subarray(0, this.#common)}`.replace(/[\p{C}\ufffd].*/su, '');
     if (names && (names.length <= FEW_NAMES || mode !== undefined || prefix === '')) return { names, mode };

@@ -1,9 +1,10 @@
 /** What `get` and `diff` show of a key and its value. */
+import { isUtf8 } from 'node:buffer';
 import type { FoundKubernetes } from '../../../archives/kubernetes/find-object.ts';
 import { fieldAt, isJsonObject, type KubernetesObject } from '../../../archives/kubernetes/object-json.ts';
 import { kindOfKey, parseObjectKey } from '../../../archives/kubernetes/object-keys.ts';
 import type { StoredObject } from '../../../archives/kubernetes/stored-object.ts';
-import { isText, keyText } from '../change-lines.ts';
+import { keyText } from '../change-lines.ts';
 
 export interface ObjectName {
   readonly kind: string;
@@ -52,8 +53,7 @@ export function formatState(stored: StoredObject): string {
 
 /** Text as the field `name`, and other bytes in Base64 as `nameBytes`. */
 export function toTextField(name: string, bytes: Buffer): Record<string, string> {
-  const text = bytes.toString();
-  return isText(bytes, text) ? { [name]: text } : { [`${name}Bytes`]: bytes.toString('base64') };
+  return isUtf8(bytes) ? { [name]: bytes.toString() } : { [`${name}Bytes`]: bytes.toString('base64') };
 }
 
 const secretFields = ['data', 'stringData'];

@@ -1,6 +1,7 @@
 /** How both command lines print what fills a database: one screen for people, or data for programs. */
+import { isUtf8 } from 'node:buffer';
 import { counted, formatSize } from '../../../operator/resources/words/units.ts';
-import { isText, keyText } from '../change-lines.ts';
+import { keyText } from '../change-lines.ts';
 import type { Breakdown, Usage } from './measure-usage.ts';
 import { addUp, type Counts, measureBytes, type Share } from './shares.ts';
 
@@ -95,7 +96,7 @@ export function toUsageData({ kinds, namespaces, prefixes, largestKeys, mostWrit
     const bytes = Buffer.from(share.name, 'latin1');
     const name = bytes.toString();
     // Bytes that are no text, in Base64.
-    const named = isText(bytes, name) ? { name } : { nameBytes: bytes.toString('base64') };
+    const named = isUtf8(bytes) ? { name } : { nameBytes: bytes.toString('base64') };
     return { ...named, isDirect: share.isDirect, ...addUp([share]) };
   };
   const toTable = ({ largest, others }: Breakdown) => ({ largest: largest.map(toData), others });
