@@ -75,35 +75,25 @@ function product(a: number, b: number): number {
   let sum = 0;
   let shifted = b;
   for (let bit = 31; bit >= 0; bit--) {
-    // Masks instead of branches, which no processor can predict here.
-    sum ^= shifted & -((a >>> bit) & 1);
-    shifted = (shifted >>> 1) ^ (polynomial & -(shifted & 1));
+    if ((a >>> bit) & 1) sum ^= shifted;
+    shifted = shifted & 1 ? (shifted >>> 1) ^ polynomial : shifted >>> 1;
   }
   return sum;
 }
-
-/** x to the power of 8 times the index, once it was needed. Short records come by the million. */
-const shortPowers = new Int32Array(16_384);
 
 /**
  * Joins checksums without reading the bytes again: that of `a` followed by `b` is
  * `followed(crc32c(0, a), b.length) ^ crc32c(0, b)`.
  */
 export function followed(crc: number, bytes: number): number {
-  if (bytes >= shortPowers.length) return product(powerOf(bytes), crc) >>> 0;
-  shortPowers[bytes] ||= powerOf(bytes);
-  return product(shortPowers[bytes]!, crc) >>> 0;
-}
-
-function powerOf(bytes: number): number {
-  let result = 1 << 31;
+  let result = crc;
   // x to the power of 8, squared for each further bit of the length.
   let power = 1 << 23;
   for (let rest = bytes; rest > 0; rest = Math.floor(rest / 2)) {
     if (rest % 2 === 1) result = product(power, result);
     power = product(power, power);
   }
-  return result;
+  return result >>> 0;
 }
 
 /** Undoes `followed`, a bit at a time: only for short lengths. */

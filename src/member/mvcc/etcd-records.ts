@@ -62,9 +62,6 @@ function writeUint64(bytes: Uint8Array, at: number, value: number): number {
   return at;
 }
 
-/** The bytes from `writeRecordKey` to `writeLeaseField` of a change that is no deletion. */
-export const storedPutSize = (change: Change): number => bucketKeyBytes - 1 + recordSize(change);
-
 function recordSize({ key, version, createRevision, modRevision, size, lease }: Change): number {
   const head = 1 + varintSize(key.length) + key.length;
   if (version === 0) return head;

@@ -15,8 +15,30 @@ const bytesPerStep = 262_144;
 /** Records are collected, because the checksum of many bytes at once is several times faster. */
 const scratchBytes = 65_536;
 /** About a millisecond of work without values. */
-export const recordsPerStep = 4_096;
-export const bucketName = new TextEncoder().encode('key');
+const recordsPerStep = 4_096;
+
+/** Takes changes in the order of their revisions. */
+export class RecordsHash {
+  #crc = crc32c(0, new TextEncoder().encode('key'));
+  #scratch = new Uint8Array(scratchBytes);
+  #used = 0;
+
+  add(change: Change, value: Uint8Array): void {
+    const maxBytes = maxHeadBytes(change) + value.length;
+    if (this.#used + maxBytes > this.#scratch.length) {
+      this.#crc = this.digest();
+      this.#used = 0;
+      if (this.#scratch.length < maxBytes) this.#scratch = new Uint8Array(maxBytes);
+    }
+    const at = writeRecordKey(this.#scratch, this.#used, change);
+    this.#scratch.set(value, at);
+    this.#used = writeLeaseField(this.#scratch, at + value.length, change);
+  }
+
+  digest(): number {
+    return crc32c(this.#crc, this.#scratch, 0, this.#used);
+  }
+}
 
 /** Whether any key exists at `revision`. */
 function anyLive(view: HistoryView, revision: number): boolean {
@@ -58,10 +80,8 @@ export function* hashSteps(
   compactRevision: number,
   readIndex: ReadIndex,
 ): HashSteps {
-  let crc = crc32c(0, bucketName);
+  const hash = new RecordsHash();
   let records = 0;
-  let scratch = new Uint8Array(scratchBytes);
-  let used = 0;
   const reader = new SlabReader();
   let work = 0;
   // Of the compacted changes, etcd hashes only those that are still a key's state at `revision`, so that the progress
@@ -82,19 +102,11 @@ export function* hashSteps(
     }
     const load = reader.planLoad(change);
     if (load) yield load;
-    const maxBytes = maxHeadBytes(change) + change.size;
-    if (used + maxBytes > scratch.length) {
-      crc = crc32c(crc, scratch, 0, used);
-      used = 0;
-      if (scratch.length < maxBytes) scratch = new Uint8Array(maxBytes);
-    }
-    used = writeRecordKey(scratch, used, change);
-    scratch.set(reader.read(change), used);
-    used = writeLeaseField(scratch, used + change.size, change);
-    work += maxBytes;
+    hash.add(change, reader.read(change));
+    work += maxHeadBytes(change) + change.size;
     records++;
   }
-  crc = crc32c(crc, scratch, 0, used);
+  const crc = hash.digest();
   const isRight = revision !== compactRevision || (yield* isIndexRight(readIndex, records));
   return { hash: isRight ? crc : ~crc >>> 0, hashRevision: revision, compactRevision };
 }

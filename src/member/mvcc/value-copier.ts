@@ -5,10 +5,10 @@ import { SlabReader, type StoredBytes, type StoredPart, type ValuePlace } from '
 const MAX_QUICK_VALUES = 16;
 export const MAX_QUICK_BYTES = 65_536;
 /** Reading over a gap of this size costs less than another read. */
-const MAX_GAP_BYTES = 16_384;
-const MAX_RUN_BYTES = 524_288;
+export const MAX_GAP_BYTES = 16_384;
+export const MAX_RUN_BYTES = 524_288;
 /** Values are sorted within stretches of a file, because sorting all of them at once would hold up other work. */
-export const STRETCH_BYTES = 1 << 20;
+const STRETCH_BYTES = 1 << 20;
 /** Reads of one answer that are under way together. */
 const LANES = 4;
 /** For a read up to this size, a trip to another thread costs more than the bytes do. So such reads share a trip. */
@@ -82,19 +82,6 @@ export class ValueCopier {
    */
   finish(check?: () => void): Promise<void> | undefined {
     return this.#count === 0 || this.#copyNow() ? undefined : this.#copyInBackground(check);
-  }
-
-  /** In place of `finish`: hands over the values that are on the disk. Each is valid until `take` is done with it. */
-  async readEach(take: (value: Uint8Array, to: number) => Promise<void> | undefined): Promise<void> {
-    const reader = idleReaders.pop() ?? new SlabReader();
-    for (const { stored, from, end, copies } of this.#planRuns()) {
-      await stored.load(from, end - from, reader, 0);
-      for (const copy of copies) {
-        const taking = take(stored.view(copy.from, copy.size, reader), copy.to);
-        if (taking) await taking;
-      }
-    }
-    if (idleReaders.length < LANES) idleReaders.push(reader);
   }
 
   #copyNow(): boolean {

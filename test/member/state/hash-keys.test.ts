@@ -8,8 +8,8 @@ test('hashing values on the disk takes little of the heap, which the keys may ne
   const script = `
     import { hashKeysAt } from '${new URL('../../../src/member/state/hash-keys.ts', import.meta.url)}';
     const value = new Uint8Array(8);
-    const slab = { base: 0, stored: { position: 0, async load() {}, view: () => value } };
-    const facts = { key: 'k', size: 8, slab, createRevision: 1, modRevision: 1, version: 1, lease: 0n };
+    const slab = { base: 0, stored: { isLoaded: () => false, async load() {} }, read: () => value };
+    const facts = { key: 'k', size: 8, slab, createRevision: 1, modRevision: 1, sub: 0, version: 1, lease: 0n };
     const all = Array.from({ length: ${KEYS} }, (_, rank) => ({ ...facts, at: 3000 * ((7919 * rank) % ${KEYS}) }));
     const page = (from, _, max) =>
       ({ records: all.slice(+from, +from + max), bytes: 8 * max, next: +from + max < all.length ? +from + max : undefined });
