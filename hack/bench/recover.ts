@@ -39,6 +39,12 @@ export interface RecoverOptions {
   readonly keys: number;
 }
 
+/** So that a new member gets a snapshot. An embedded member would write all its data again for each ten entries. */
+const shortLog = {
+  Etcd: ['--snapshot-count=10', '--snapshot-catchup-entries=1'],
+  Embedded: ['--snapshot-catchup-entries=1'],
+} as const;
+
 /** One shape of data, and what is measured with it. */
 interface Run {
   readonly shape: string;
@@ -82,7 +88,7 @@ const measureShape = (run: Run, keys: number, rounds: number): Promise<void> =>
     for (const engine of new Set(['Etcd', ...engines] as const)) {
       const place = await placeIn(join(folder, engine));
       places.set(engine, place);
-      await using member = await startMember({ engine, store: {} }, place);
+      await using member = await startMember({ engine, store: {} }, place, shortLog[engine]);
       await member.write();
       await member.waitFor('its data', async (client) => {
         await (megabytes ? fill(client, megabytes * 1e6, 'mixed', 'keys') : fillWithSmallKeys(client, keys));
@@ -131,7 +137,7 @@ const measureRound = ({ setting, engines, works }: Run, pods: Pods, place: Membe
     let checksum = '';
     if (setting.limits === 'cloud') await dropCache(setting, place.dataDir);
     {
-      await using member = await startMember(pods, place, ['--snapshot-count=10', '--snapshot-catchup-entries=1']);
+      await using member = await startMember(pods, place, shortLog[engine]);
       const measure = (name: string, work: () => Promise<unknown>) => setting.measure(name, work, member.pid);
       await measure(`restart, ${whose}`, member.write);
       if (saves && engines.includes(engine))

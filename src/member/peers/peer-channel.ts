@@ -20,6 +20,7 @@ export interface ChannelHandlers {
 
 export class Channel {
   readonly #socket: Socket;
+  readonly #reader: FrameReader;
   readonly #timer: NodeJS.Timeout;
   #handlers: ChannelHandlers;
   #heardAt: number;
@@ -36,6 +37,7 @@ export class Channel {
       this.#handlers.onPayload(payload);
       reader.limit = maxFrameBytes;
     }, maxFirstFrameBytes);
+    this.#reader = reader;
     socket.setNoDelay(true);
     socket.on('data', (chunk: Buffer) => {
       this.#heardAt = performance.now();
@@ -130,6 +132,11 @@ export class Channel {
         else resolve();
       });
     });
+  }
+
+  /** As `FrameReader.reuse`. */
+  reuse(payload: Buffer): void {
+    this.#reader.reuse(payload);
   }
 
   sendSignOfLife(): void {

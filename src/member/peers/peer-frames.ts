@@ -46,10 +46,11 @@ export class FrameReader {
   /** The longest payload that is accepted. */
   limit: number;
   /** The beginning of a frame that is not complete, `#filled` bytes of it. */
-  #partial = Buffer.alloc(0);
+  #partial: Buffer = Buffer.alloc(0);
   #filled = 0;
   /** The whole frame's bytes; 0 until its header is complete. */
   #size = 0;
+  #spare: Buffer | undefined;
 
   constructor(onPayload: (payload: Buffer) => void, limit = maxFrameBytes) {
     this.#onPayload = onPayload;
@@ -69,6 +70,15 @@ export class FrameReader {
       at += size;
     }
     if (at < chunk.length) this.#fill(chunk.subarray(at));
+  }
+
+  /**
+   * Takes back a payload that is no longer needed, for the next frame of its length. The system would otherwise map
+   * and clear new memory for each chunk of a snapshot.
+   */
+  reuse({ buffer, length }: Buffer): void {
+    // Only if no other frame shares its memory.
+    if (buffer.byteLength === frameHeaderBytes + length) this.#spare = Buffer.from(buffer);
   }
 
   /** Goes on with the partial frame; returns how much of `chunk` was used. */
@@ -94,7 +104,9 @@ export class FrameReader {
   #take(chunk: Buffer, upTo: number): number {
     const filled = Math.min(upTo, this.#filled + chunk.length);
     if (this.#partial.length < filled) {
-      const grown = Buffer.allocUnsafe(Math.min(upTo, Math.max(eagerBytes, filled, 2 * this.#partial.length)));
+      const length = Math.min(upTo, Math.max(eagerBytes, filled, 2 * this.#partial.length));
+      const grown = this.#spare?.length === length ? this.#spare : Buffer.allocUnsafe(length);
+      if (grown === this.#spare) this.#spare = undefined;
       this.#partial.copy(grown, 0, 0, this.#filled);
       this.#partial = grown;
     }

@@ -1,11 +1,13 @@
 /**
- * Receives snapshots (ES-16..22). A stream is written beside the member's own snapshots, and checked whole by size and
- * checksum. After that it is stored durably, or not at all. If a connection breaks, what has come is kept for a while,
- * and the next stream of the same snapshot goes on there.
+ * Receives snapshots (ES-16..22). A stream is written beside the member's own snapshots, and loaded while it comes. It
+ * is checked whole by size, checksum and content. After that it is stored durably, or not at all. If a connection
+ * breaks, what has come is kept for a while, and the next stream of the same snapshot goes on there.
  */
 
 import { type Clock, systemClock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
+import { countMessage } from '../../etcd/http2/bulk-traffic.ts';
+import type { Restored, Restorer } from '../mvcc/restore.ts';
 import { ChannelEndedError, FrameInbox } from '../peers/frame-inbox.ts';
 import { OnceLog } from '../peers/once-log.ts';
 import { type Channel, controlOf } from '../peers/peer-channel.ts';
@@ -35,8 +37,10 @@ export interface ReceiverOptions {
   readonly counters: TransferCounters;
   /** Asks Raft whether it wants the snapshot. */
   readonly offer: (message: SnapshotMessage) => Promise<OfferVerdict>;
+  /** Begins to load the state that is being written to this file. */
+  readonly load: (file: { readonly path: string; readonly size: number }) => Spool['state'];
   /** Tells Raft that the snapshot is stored. Resolves when Raft has decided whether to use it. */
-  readonly stored: (message: SnapshotMessage) => Promise<OfferVerdict>;
+  readonly stored: (message: SnapshotMessage, state: Restored) => Promise<OfferVerdict>;
   readonly clock?: Clock;
 }
 
@@ -46,6 +50,12 @@ interface Spool {
   /** Stands for one snapshot: equal names mean equal bytes. */
   readonly name: string;
   readonly sink: SnapshotSink;
+  readonly state: Pick<Restorer, 'write' | 'finish' | 'abandon'>;
+}
+
+async function discard({ sink, state }: Spool): Promise<void> {
+  await state.abandon();
+  await sink.cancel();
 }
 
 const nameOf = ({ message, size, crc }: SnapshotHeader): string =>
@@ -126,22 +136,27 @@ export class SnapshotReceiver {
   async #spool(from: MemberId, header: SnapshotHeader, inbox: FrameInbox, channel: Channel): Promise<SnapshotAnswer> {
     const { log, store, stored, counters } = this.#options;
     const { message, size } = header;
-    const spool = (await this.#resume(header)) ?? { name: nameOf(header), sink: await store.create(about(message)) };
+    const spool = (await this.#resume(header)) ?? (await this.#begin(header));
     const { sink } = spool;
+    let state: Restored;
+    let meta: StoredSnapshotMeta;
     try {
       log.info('receiving a snapshot', { from, index: message.meta.index, bytes: size, after: sink.size });
       if (sink.size > 0) counters.resumedSnapshots++;
       channel.sendControl({ from: sink.size } satisfies SnapshotAnswer);
-      await this.#fill(sink, header, inbox);
+      state = await this.#fill(spool, header, inbox, channel);
+      meta = await sink.close();
     } catch (error) {
       // Every frame has a checksum of its own, so what came before the connection broke is right.
       if (error instanceof ChannelEndedError && sink.size > 0) await this.#keep(spool);
-      else await sink.cancel();
+      else await discard(spool);
       throw error;
     }
-    const meta = await sink.close();
-    const outcome = await stored(message);
-    if (!outcome.wanted) await store.remove(meta.id);
+    const outcome = await stored(message, state);
+    if (!outcome.wanted) {
+      await spool.state.abandon();
+      await store.remove(meta.id);
+    }
     // If the member stops, `outcome` is not Raft's decision.
     if (this.#stopped) throw stops();
     counters.receivedSnapshots++;
@@ -149,15 +164,30 @@ export class SnapshotReceiver {
     return { stored: true };
   }
 
-  async #fill(sink: SnapshotSink, { size, crc }: SnapshotHeader, inbox: FrameInbox): Promise<void> {
+  async #begin(header: SnapshotHeader): Promise<Spool> {
+    const { store, load } = this.#options;
+    const sink = await store.create(about(header.message));
+    try {
+      return { name: nameOf(header), sink, state: load({ path: sink.path, size: header.size }) };
+    } catch (error) {
+      await sink.cancel();
+      throw error;
+    }
+  }
+
+  async #fill({ sink, state }: Spool, { size, crc }: SnapshotHeader, inbox: FrameInbox, channel: Channel) {
     for (let payload = await inbox.next(); payload[0] === chunkType; payload = await inbox.next()) {
       const chunk = payload.subarray(1);
       if (sink.size + chunk.length > size) throw new FrameError(`more than the announced ${size} bytes`);
+      countMessage(chunk.length);
+      state.write(chunk);
       await sink.write(chunk);
+      channel.reuse(payload);
       this.#options.counters.receivedBytes += chunk.length;
     }
     if (sink.size !== size) throw new FrameError(`${sink.size} of ${size} bytes`);
     if (sink.checksum() !== crc) throw new FrameError('CRC mismatch');
+    return state.finish();
   }
 
   /** The incomplete snapshot with which this stream goes on. One of another snapshot is deleted. */
@@ -174,7 +204,7 @@ export class SnapshotReceiver {
 
   async #keep(spool: Spool): Promise<void> {
     if (this.#stopped) {
-      await spool.sink.cancel();
+      await discard(spool);
       return;
     }
     this.#kept = spool;
@@ -185,7 +215,7 @@ export class SnapshotReceiver {
     this.#forget();
     const kept = this.#kept;
     this.#kept = undefined;
-    await kept?.sink.cancel();
+    if (kept) await discard(kept);
   }
 }
 

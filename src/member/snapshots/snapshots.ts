@@ -5,6 +5,7 @@
 
 import { systemClock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
+import type { Restored } from '../mvcc/restore.ts';
 import type { Channel } from '../peers/peer-channel.ts';
 import type { TransferCounters } from '../peers/snapshot-header.ts';
 import type { Raft } from '../raft/raft.ts';
@@ -19,7 +20,6 @@ import {
 } from '../raft/types.ts';
 import type { KeyValues } from '../state/kv.ts';
 import type { FolderSnapshotStore } from '../storage/snapshots.ts';
-import { StorageError } from '../storage/storage-errors.ts';
 import type { OpenSnapshot } from '../storage/storage-types.ts';
 import type { Wal } from '../storage/wal.ts';
 import { SnapshotOutbox } from './snapshot-outbox.ts';
@@ -93,6 +93,8 @@ export class Snapshots {
   #openChannel: ((to: MemberId) => Promise<Channel>) | undefined;
   /** Snapshots that wait for Raft's decision. Raft passes back the very `meta` object about which it was asked. */
   readonly #pendingOffers = new Map<SnapshotMeta, (verdict: OfferVerdict) => void>();
+  /** The states of received snapshots, by the same objects, until they are installed or refused. */
+  readonly #received = new Map<SnapshotMeta, Restored>();
 
   constructor(options: SnapshotsOptions) {
     this.#options = options;
@@ -131,7 +133,14 @@ export class Snapshots {
       log,
       counters: this.counters,
       offer: (message) => this.#ask(message, 'snapshotOffered'),
-      stored: (message) => this.#ask(message, 'snapshotReceived'),
+      // A member without data serves no client yet.
+      load: (stored) => keyValues.beginRestore({ isAlone: keyValues.appliedIndex === 0, stored }),
+      stored: async (message, state) => {
+        this.#received.set(message.meta, state);
+        const verdict = await this.#ask(message, 'snapshotReceived');
+        if (!verdict.wanted) this.#received.delete(message.meta);
+        return verdict;
+      },
     });
   }
 
@@ -217,20 +226,10 @@ export class Snapshots {
   /** `installSnapshot`, the state machine's part. If it fails, the member stops (D18). */
   async install(meta: SnapshotMeta, durable: Promise<void>): Promise<void> {
     await durable;
-    const { store, keyValues, log } = this.#options;
-    const stored = (await store.list()).find(({ index, term }) => index === meta.index && term === meta.term);
-    if (!stored)
-      throw new StorageError('SNAPSHOT_CORRUPT', `the snapshot at ${meta.index} that was just stored cannot be read`);
-    const snapshot = await store.openUnchecked(stored.id);
-    try {
-      await keyValues.restore(until(this.#stopping.signal, snapshot.readPlain()), {
-        // A member without data serves no client yet.
-        isAlone: keyValues.appliedIndex === 0,
-        stored: { path: snapshot.path, size: stored.size },
-      });
-    } finally {
-      await snapshot.close();
-    }
+    this.#stopping.signal.throwIfAborted();
+    const { keyValues, log } = this.#options;
+    keyValues.take(this.#received.get(meta)!);
+    this.#received.delete(meta);
     log.info('replaced the state by a snapshot', { index: meta.index, term: meta.term, revision: keyValues.revision });
     // A failure is logged, and the next compaction tries again.
     await this.compact(meta.index).catch(() => {});
@@ -308,13 +307,5 @@ export class Snapshots {
   #answer(meta: SnapshotMeta, verdict: OfferVerdict): void {
     this.#pendingOffers.get(meta)?.(verdict);
     this.#pendingOffers.delete(meta);
-  }
-}
-
-/** Stops reading when the member stops: a large snapshot could take longer than the member has for that. */
-async function* until(signal: AbortSignal, chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-  for await (const chunk of chunks) {
-    signal.throwIfAborted();
-    yield chunk;
   }
 }

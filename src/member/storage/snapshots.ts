@@ -152,8 +152,7 @@ export class FolderSnapshotStore implements SnapshotStore {
       else this.#inUse.delete(id);
       await this.reap();
     };
-    const readPlain = () => this.#disk.stream(path, 0);
-    return { meta, path, close, expect, readPlain, read: () => checked(readPlain(), path, expect) };
+    return { meta, path, close, expect, read: () => checked(this.#disk.stream(path, 0), path, expect) };
   }
 
   /** Makes a finished snapshot visible, by renaming its folder. */

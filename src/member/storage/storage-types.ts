@@ -152,8 +152,6 @@ export interface UncheckedSnapshot extends OpenSnapshot {
   readonly path: string;
   /** The whole state. Fails at the end with code SNAPSHOT_CORRUPT unless it is what was stored (HR-34). */
   read(): AsyncIterable<Uint8Array>;
-  /** Without that check, for a caller that verifies the state's own checksum. */
-  readPlain(): AsyncIterable<Uint8Array>;
   /**
    * For callers that read `path` themselves. Fails in the same way unless size and checksum are those of the stored
    * state.

@@ -30,6 +30,22 @@ function read(chunks: Iterable<Buffer>): Buffer[] {
 }
 
 describe('frames', () => {
+  test('the memory of a payload is used again only if it was given back, and holds no other frame', () => {
+    const payloads: Buffer[] = [];
+    const reader = new FrameReader((payload) => payloads.push(payload));
+    const frameWith = (byte: number) => frameOf(Buffer.alloc(100_000, byte));
+    const pushTorn = (frame: Buffer) => {
+      for (const part of [frame.subarray(0, 500), frame.subarray(500)]) reader.push(part);
+    };
+    reader.push(Buffer.concat([frameWith(0), frameWith(1)]));
+    reader.reuse(payloads[0]!);
+    pushTorn(frameWith(2));
+    reader.reuse(payloads[2]!);
+    pushTorn(frameWith(3));
+    pushTorn(frameWith(4));
+    expect(payloads.map((payload) => payload.at(-1))).toEqual([0, 1, 3, 3, 4]);
+  });
+
   test('are read as they were written, however the stream is cut', async () => {
     const payloads = fc.array(fc.uint8Array({ minLength: 1, maxLength: 300 }), { maxLength: 8 });
     await fc.assert(

@@ -3,6 +3,7 @@ import { type AddressInfo, connect, createServer, type Server, type Socket } fro
 import { join } from 'node:path';
 import { afterEach, describe, expect, test } from '@jest/globals';
 import { systemClock } from '../../../src/base/clock.ts';
+import type { Restored } from '../../../src/member/mvcc/restore.ts';
 import { RefusedError } from '../../../src/member/peers/hello.ts';
 import { Channel, controlOf } from '../../../src/member/peers/peer-channel.ts';
 import { frameOf } from '../../../src/member/peers/peer-frames.ts';
@@ -90,6 +91,8 @@ async function pair(receiving: Partial<ReceiverOptions> = {}, troubles: Trouble[
   const clock = new ManualClock();
   const { log, messages } = memoryLog();
   const asked: string[] = [];
+  /** What each state was given, until it is abandoned. */
+  const loaded = new Set<Buffer[]>();
   const receiver = new SnapshotReceiver({
     self: to,
     store: target.store,
@@ -99,6 +102,15 @@ async function pair(receiving: Partial<ReceiverOptions> = {}, troubles: Trouble[
     offer: async (): Promise<OfferVerdict> => {
       asked.push('offered');
       return { wanted: true };
+    },
+    load: () => {
+      const chunks: Buffer[] = [];
+      loaded.add(chunks);
+      return {
+        write: (chunk) => void chunks.push(Buffer.from(chunk as Uint8Array)),
+        finish: () => ({}) as Restored,
+        abandon: async () => void loaded.delete(chunks),
+      };
     },
     stored: async (): Promise<OfferVerdict> => {
       asked.push('stored');
@@ -136,7 +148,7 @@ async function pair(receiving: Partial<ReceiverOptions> = {}, troubles: Trouble[
       signal: new AbortController().signal,
       ...more,
     });
-  return { source, target, sent, received, clock, messages, asked, receiver, openChannel, send };
+  return { source, target, sent, received, clock, messages, asked, loaded, receiver, openChannel, send };
 }
 
 /** Puts the fault between the socket and its reader. */
@@ -177,11 +189,15 @@ describe('a snapshot goes from one member to another', () => {
   });
 
   test('RS-19 ES-16 where a connection breaks the next continues: every byte is written once, and the whole is checked', async () => {
-    const { source, target, sent, received, send } = await pair({}, [{ cutAfter: 300_000 }, { cutAfter: 200_000 }]);
+    const { source, target, sent, received, loaded, send } = await pair({}, [
+      { cutAfter: 300_000 },
+      { cutAfter: 200_000 },
+    ]);
     const snapshot = await save(source, 7, state(1_000_000));
     await send(snapshot);
     expect(Buffer.compare(await stateOf(target), state(1_000_000))).toBe(0);
     expect(received).toMatchObject({ receivedSnapshots: 1, resumedSnapshots: 2, receivedBytes: 1_000_000 });
+    expect([...loaded].map((chunks) => Buffer.concat(chunks).equals(state(1_000_000)))).toEqual([true]);
     expect(sent.resumedSnapshots).toBe(2);
     expect((await readdir(target.folder)).length).toBe(1);
   });
@@ -214,9 +230,12 @@ describe('a snapshot goes from one member to another', () => {
   });
 
   test('one that Raft does not need any more when it has arrived is removed', async () => {
-    const { source, target, send } = await pair({ stored: async () => ({ wanted: false, reason: 'has it by now' }) });
+    const { source, target, loaded, send } = await pair({
+      stored: async () => ({ wanted: false, reason: 'has it by now' }),
+    });
     await send(await save(source, 7, state(1000)));
     expect(await target.store.list()).toEqual([]);
+    expect(loaded.size).toBe(0);
   });
 });
 
@@ -277,10 +296,11 @@ describe('a snapshot that does not arrive', () => {
   });
 
   test('ES-15 ES-20 bytes that do not fit the announced checksum: CRC mismatch, nothing is kept, nothing is tried again', async () => {
-    const { source, target, asked, received, send } = await pair();
+    const { source, target, asked, received, loaded, send } = await pair();
     const snapshot = await save(source, 7, state(200_000));
     await writeFile(join(source.folder, snapshot.meta.id, 'state.bin'), state(200_000, 2));
     await expect(send(snapshot)).rejects.toThrow('CRC mismatch');
+    expect(loaded.size).toBe(0);
     expect(asked).toEqual(['offered']);
     expect(received.receivedSnapshots).toBe(0);
     expect(await readdir(target.folder)).toEqual([]);

@@ -1,6 +1,6 @@
 /** Tests what a member does with snapshots, with a real core, log, folder and state. Only the network is missing. */
 import { once } from 'node:events';
-import { readFile, writeFile } from 'node:fs/promises';
+import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { afterEach, describe, expect, test } from '@jest/globals';
@@ -9,6 +9,7 @@ import { PutRequest, type SnapshotResponse } from '../../../src/etcd/gen/rpc.ts'
 import { methods } from '../../../src/etcd/methods.ts';
 import { withDefaults } from '../../../src/etcd/requests.ts';
 import type { Caller, CallListener, StreamRoute } from '../../../src/etcd/routes.ts';
+import { MvccStore } from '../../../src/member/mvcc/store.ts';
 import { RefusedError } from '../../../src/member/peers/hello.ts';
 import { Channel, controlOf } from '../../../src/member/peers/peer-channel.ts';
 import { frameOf } from '../../../src/member/peers/peer-frames.ts';
@@ -36,6 +37,7 @@ import { Snapshots } from '../../../src/member/snapshots/snapshots.ts';
 import { KeyValues } from '../../../src/member/state/kv.ts';
 import { encodeEntry } from '../../../src/member/state/kv-entries.ts';
 import { openSnapshotFolder } from '../../../src/member/storage/snapshots.ts';
+import { ValueFile } from '../../../src/member/storage/value-file.ts';
 import { Wal } from '../../../src/member/storage/wal.ts';
 import { newFolder } from '../../setup/folder.ts';
 import { until } from '../../setup/until.ts';
@@ -575,32 +577,70 @@ describe('a snapshot that Raft wants to send', () => {
 });
 
 describe('a snapshot from the leader', () => {
-  test('HR-17 ES-20 a stopping member does not wait for Raft’s answer to one that has just arrived, and removes it', async () => {
-    const member = await newMember(['a', 'b', 'c']);
+  /** Resolves when Raft is told of the snapshot, or the sender that it is refused. */
+  async function deliver(member: Awaited<ReturnType<typeof newMember>>, state: Buffer) {
     const [near, far] = await socketPair();
     const done: unknown[] = [];
     const sender = new Channel(far, { onPayload: (payload) => done.push(controlOf(payload)), onClose: () => {} });
+    ends.push(async () => {
+      sender.close();
+      near.destroy();
+    });
     member.snapshots.receive(b, new Channel(near, { onPayload: () => {}, onClose: () => {} }));
-    const state = Buffer.from('state');
-    const crc = new Crc64().update(state).digest();
-    sender.sendControl({ message: messageAt(50), size: state.length, crc });
+    sender.sendControl({ message: messageAt(50), size: state.length, crc: new Crc64().update(state).digest() });
     await until(() => {
       const wanted = member.raft.take().find(({ type }) => type === 'receiveSnapshot');
       if (wanted?.type === 'receiveSnapshot') member.snapshots.onWanted(wanted.message);
       return wanted !== undefined;
     });
     await until(() => done.length === 1);
-    // Raft is told of the snapshot, but gives no answer, since the driver has stopped.
     sender.send(frameOf(Buffer.concat([Buffer.of(chunkType), state])));
     sender.sendControl({ end: true });
-    await until(() => member.events.some(({ type }) => type === 'snapshotReceived'));
+    const findReceived = () => member.events.find((event) => event.type === 'snapshotReceived');
+    await until(() => findReceived() !== undefined || done.length > 1);
+    return { sender, done, meta: findReceived()?.message.meta };
+  }
+
+  async function stateOfLeader(): Promise<Buffer> {
+    const leader = await newMember();
+    for (let i = 0; i < 5; i++) await leader.put(`key-${i}`, 5000);
+    return Buffer.concat([...leader.keyValues.snapshot().slices()]);
+  }
+
+  function flipBit(state: Buffer): Buffer {
+    state[state.indexOf('key-3key-3') + 2500]! ^= 1;
+    return state;
+  }
+
+  test('a bit that had flipped before the sender stored it is refused on arrival: Raft hears nothing, and nothing is kept', async () => {
+    const member = await newMember(['a', 'b', 'c']);
+    const { done, meta } = await deliver(member, flipBit(await stateOfLeader()));
+    expect(done[1]).toEqual({ stored: false, reason: expect.stringContaining('checksum is not that of the bytes') });
+    expect(meta).toBeUndefined();
+    expect(await readdir(join(member.folder, 'snap'))).toEqual([]);
+  });
+
+  test('it is not read again, and a bit that flips in its file is refused when that value is read', async () => {
+    const member = await newMember(['a', 'b', 'c']);
+    await using values = new ValueFile({ folder: member.folder, dataBytes: 1 << 20, keptBytes: 1000 });
+    member.keyValues.leaveValuesTo(values);
+    const state = await stateOfLeader();
+    const { meta } = await deliver(member, state);
+    await writeFile(join(member.folder, 'snap', (await member.store.list())[0]!.id, 'state.bin'), flipBit(state));
+    await member.snapshots.install(meta!, Promise.resolve());
+    expect(member.keyValues.keys).toBe(5);
+    await expect(member.keyValues.hashKeys()).rejects.toThrow('does not give back what was written');
+  });
+
+  test('HR-17 ES-20 a stopping member does not wait for Raft’s answer to one that has just arrived, and removes it', async () => {
+    const member = await newMember(['a', 'b', 'c']);
+    // Raft is told of the snapshot, but gives no answer, since the driver has stopped.
+    const { sender, done } = await deliver(member, await stateOfLeader());
     await member.snapshots.stop();
     expect(await member.store.list()).toEqual([]);
     // The connection is closed, so the sender does not believe that the snapshot is stored.
     await until(() => sender.isClosed);
     expect(done).toEqual([{ from: 0 }]);
-    sender.close();
-    near.destroy();
   });
 
   test('RA-14 an empty snapshot is refused when it is offered, never installed and never loaded', async () => {
@@ -627,29 +667,23 @@ describe('a snapshot from the leader', () => {
 
   test('D18 one that cannot be loaded stops the member', async () => {
     const member = await newMember(['a', 'b', 'c']);
-    const sink = await member.store.create({ version: 1, ...messageAt(50).meta });
-    await sink.write(Buffer.from('this is no state'));
-    await sink.close();
+    const state = new MvccStore().snapshot({ index: 50, term: 5, attachment: 'these are no members' });
+    const { meta } = await deliver(member, Buffer.concat([...state.slices()]));
     const failures: unknown[] = [];
     const queue = queueOf(
       member,
       () => failures.push('installed'),
       (error) => failures.push(error),
     );
-    queue.push({ type: 'install', meta: messageAt(50).meta, durable: Promise.resolve() });
+    queue.push({ type: 'install', meta: meta!, durable: Promise.resolve() });
     queue.push({ type: 'apply', entries: [] });
     await until(() => failures.length > 0);
-    expect(failures).toMatchObject([{ code: 'MVCC_SNAPSHOT_CORRUPT' }]);
+    expect(failures).toMatchObject([{ code: 'KV_SNAPSHOT_ATTACHMENT' }]);
   });
 
-  test('a member that stops meanwhile ends loading it, and changes neither its log nor its list of members: the next start does', async () => {
-    const leader = await newMember();
-    for (let i = 0; i < 5; i++) await leader.put(`key-${i}`);
+  test('a member that stops meanwhile does not install it, and changes neither its log nor its list of members: the next start does', async () => {
     const member = await newMember(['a', 'b', 'c']);
-    const { meta } = messageAt(50);
-    const sink = await member.store.create({ version: 1, ...meta });
-    for (const slice of leader.keyValues.snapshot().slices()) await sink.write(slice);
-    await sink.close();
+    const { meta } = await deliver(member, await stateOfLeader());
     const told: string[] = [];
     member.keyValues.watchMembers(() => told.push('other members'));
     const queue = queueOf(
@@ -658,7 +692,7 @@ describe('a snapshot from the leader', () => {
       (error) => told.push((error as Error).message),
     );
     const recorded = Promise.withResolvers<void>();
-    queue.push({ type: 'install', meta, durable: recorded.promise });
+    queue.push({ type: 'install', meta: meta!, durable: recorded.promise });
     const stopped = Promise.all([queue.stop(), member.snapshots.stop()]).then(() => told.push('stopped'));
     await settled();
     expect(told).toEqual([]);
