@@ -1,3 +1,5 @@
+import { countMessage } from '../../base/bulk-traffic.ts';
+
 /** Bytes that are compressed at once. With smaller blocks, switching between threads takes a tenth of the time. */
 export const blockBytes = 2 * 1024 * 1024;
 const firstBytes = 64 * 1024;
@@ -28,6 +30,8 @@ export async function* blocksOf(
       at += part.length;
       filled += part.length;
       if (filled < size) continue;
+      // The source's chunks are new memory all the same.
+      countMessage(size);
       yield block;
       block = fresh();
       filled = 0;

@@ -1,9 +1,9 @@
 /** gRPC's messages in a body. Each has a prefix: a byte that says whether the message is compressed, and its length. */
 import { gunzipSync, inflateSync } from 'node:zlib';
+import { countMessage } from '../../base/bulk-traffic.ts';
 import { EtcdError } from '../errors.ts';
 import { tooLarge } from '../routes.ts';
 import { status } from '../status.ts';
-import { countMessage } from './bulk-traffic.ts';
 
 export const prefixBytes = 5;
 

@@ -1,6 +1,7 @@
 /** A stream of HTTP/2: one request and its response. */
+
+import { countMessage } from '../../base/bulk-traffic.ts';
 import { asBuffer } from '../as-buffer.ts';
-import { countMessage } from './bulk-traffic.ts';
 import type { FrameWriter, SendingStream } from './frame-writer.ts';
 import {
   errorCode,

@@ -4,9 +4,9 @@
  * breaks, what has come is kept for a while, and the next stream of the same snapshot goes on there.
  */
 
+import { countMessage } from '../../base/bulk-traffic.ts';
 import { type Clock, systemClock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
-import { countMessage } from '../../etcd/http2/bulk-traffic.ts';
 import type { Restored, Restorer } from '../mvcc/restore.ts';
 import { ChannelEndedError, FrameInbox } from '../peers/frame-inbox.ts';
 import { OnceLog } from '../peers/once-log.ts';

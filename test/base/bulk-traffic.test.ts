@@ -1,5 +1,5 @@
 import { afterEach, expect, jest, test } from '@jest/globals';
-import { watchBulkTraffic } from '../../../src/etcd/http2/bulk-traffic.ts';
+import { watchBulkTraffic } from '../../src/base/bulk-traffic.ts';
 
 const MIB = 1 << 20;
 afterEach(() => void jest.useRealTimers());
