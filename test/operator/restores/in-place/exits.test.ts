@@ -43,6 +43,7 @@ interface Look extends Partial<AnyRestoreObserved> {
   readonly compared?: number;
   readonly sizeBytes?: number;
   readonly recorded?: Partial<Replacement>;
+  readonly recordsHash?: number;
 }
 
 /** The next status of a restore that has been in this step for some seconds. By default no member answers. */
@@ -57,6 +58,7 @@ function planAfter(step: RestoreStep, look: Look = {}) {
     compared,
     sizeBytes,
     recorded,
+    recordsHash,
     ...more
   } = look;
   const replacement: Replacement = {
@@ -66,7 +68,7 @@ function planAfter(step: RestoreStep, look: Look = {}) {
     since: timestamp(new Date(now.getTime() - seconds * 1000)),
   };
   const conditions = [condition('Verified', 'True', 'Found'), condition('Complete', 'False', reason)];
-  const made = restoreOf({ snapshotName: 'n' }, { conditions, archive: { revision: 41 }, replacement });
+  const made = restoreOf({ snapshotName: 'n' }, { conditions, archive: { revision: 41, recordsHash }, replacement });
   const restore = {
     ...made,
     metadata: { ...made.metadata, ...metadata },
@@ -304,7 +306,13 @@ describe('members without users that have spared', () => {
     const reports = new Map(spared.map((each, ordinal) => [names[ordinal]!, { ...report, spared: each }]));
     const volumes = { reports, silent: names.slice(spared.length), isPending: false };
     const recorded = { lineage: { ...lineage, sparesLeases: true } };
-    return planAfter('Comparing', { members: spared.map(() => member), volumes, seconds: 20, recorded });
+    return planAfter('Comparing', {
+      members: spared.map(() => member),
+      volumes,
+      seconds: 20,
+      recorded,
+      recordsHash: 7,
+    });
   };
 
   test.each([
@@ -324,6 +332,9 @@ describe('members without users that have spared', () => {
     expect([next, further]).toMatchObject(['Replacing', { number: 3, members: names.slice(0, spared.length), origin }]);
     expect(pickRules(further!)).toEqual({ endsLeasesUpTo: 600 });
   });
+
+  test('different leases are still compared with the archive in one more lineage', () =>
+    expect(comparing(['a', 'b', 'a'])).toMatchObject({ next: 'Replacing', expectedHash: 7 }));
 
   test('different leases keep what a client has written after it disarmed the alarm', () => {
     const written = { ...runs, status: { ...answer, isShut: false } };
