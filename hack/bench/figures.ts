@@ -319,6 +319,7 @@ export const questions = {
   membersTime: aim('archive get of one object from running members, to the last release', 0.25),
   fileTime: aim('archive get of one object from a .db of 280 MB, to the last release', 0.5),
   fileFiles: aim('temporary files for that .db, to the last release', 0.01),
+  manySnapshots: aim('processor time of archive get in a store of 2,000 snapshots, to that in one of 200', 2),
 };
 
 export const archiveGet = eachEngine((engine) => ({

@@ -1,7 +1,8 @@
 /** What questions to `raftsman archive` cost, beside the last release. */
-import { readdirSync, readlinkSync, statSync } from 'node:fs';
+import { readdirSync, readlinkSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { EtcdClient } from '../../src/etcd/client.ts';
+import { addEarlierCopies } from '../../test/archives/moments/many-snapshots.ts';
 import { releasedProgram } from '../../test/member/released-program.ts';
 import { released } from '../../test/setup/last-release.ts';
 import { mainFile } from '../../test/setup/program.ts';
@@ -10,6 +11,7 @@ import { questions } from './figures.ts';
 import { judge, type Verdict } from './limits.ts';
 import { fillStore } from './object-history.ts';
 import { output, removeFolder, temporaryFolder } from './owned.ts';
+import { processorMicroseconds } from './spent.ts';
 import { median, row, title } from './table.ts';
 import { watched } from './timed.ts';
 import { startMembers } from './undo-members.ts';
@@ -66,7 +68,44 @@ export async function benchQuestions(rounds: number, etcdctl: string): Promise<r
       judge(questions.membersTime, live.time),
       judge(questions.fileTime, file.time),
       judge(questions.fileFiles, file.files),
+      await benchManySnapshots(rounds),
     ];
+  } finally {
+    client.close();
+    await members.close();
+    removeFolder(folder);
+  }
+}
+
+/** The cluster has one key, so that the choice among its snapshots is all that grows. */
+export async function benchManySnapshots(rounds: number): Promise<Verdict> {
+  const folder = temporaryFolder('raftsman-bench-snapshots-');
+  const members = await startMembers('Etcd');
+  const [{ url }] = members.endpoints as [{ url: string }];
+  const client = new EtcdClient({ endpoints: [url], deadlineMs: 60_000 });
+  const manifest = join(folder, 'store.yaml');
+  const store = ['--store', manifest, '--mount', folder];
+  const spend = async (count: number) => {
+    const before = processorMicroseconds(process.pid, 'children');
+    await ask(mainFile, [...store, '--cluster', `bench/of-${count}`, '/key']);
+    return (processorMicroseconds(process.pid, 'children') - before) / 1e6;
+  };
+  try {
+    writeFileSync(manifest, 'kind: RaftSnapshotStore\nmetadata: {name: s}\nspec: {volume: {claimName: c}}\n');
+    await client.put({ key: Buffer.from('/key') });
+    for (const count of [200, 2_000]) {
+      const key = `bench/of-${count}/a-00000000.snap`;
+      await output(process.execPath, [mainFile, 'archive', 'save', '--endpoints', url, ...store, '--key', key], 60_000);
+      addEarlierCopies(folder, key, count - 1);
+    }
+    const runs: [few: number, many: number][] = [];
+    for (let round = 0; round < rounds; round++) runs.push([await spend(200), await spend(2_000)]);
+    row('', 'processor, 200', '2,000');
+    row('among snapshots', ...[0, 1].map((at) => median(runs.map((run) => run[at]!)).toFixed(2)));
+    return judge(
+      questions.manySnapshots,
+      runs.map(([few, many]) => many / few),
+    );
   } finally {
     client.close();
     await members.close();

@@ -15,20 +15,29 @@ import { newestIsCold } from '../stores/cold-objects.ts';
 import { type HistoryOrigin, readOrigins } from '../stores/history-origins.ts';
 import { judgeUse } from '../stores/judge-use.ts';
 import { isColdError, type Store, type StoredObject, StoreError } from '../stores/store.ts';
-import { type KnownArchive, type StoredArchive, survey } from '../stores/survey-archives.ts';
+import { type KnownArchive, type StoredArchive, survey, withFacts } from '../stores/survey-archives.ts';
 import { type Candidate, type ClusterHistory, clusterIdIn, type Folder, groupHistories } from './histories.ts';
 import { isBadArchive, isKeyError, MAX_SEEN, newestFirst } from './newest-first.ts';
+import { type Span, sampleSnapshots } from './sample-snapshots.ts';
 
 export interface PastOptions {
   /** For archives that are encrypted. */
   readonly keys?: Keys | undefined;
   /** Leaves out archives without facts whose key is missing, also if they are the newest. */
   readonly skipsEncrypted?: boolean;
+  /**
+   * What a question is about, beside the newest data. Far from both, only samples of the snapshots are read. A restore
+   * names none: it must notice even one snapshot of another cluster.
+   */
+  readonly focus?: Span | undefined;
   readonly signal: AbortSignal;
 }
 
 /** How far the clocks of the pods that take snapshots and archive changes may be apart. */
 export const CLOCKS_APART_MS = 600_000;
+
+/** So many of the newest snapshots are read for every question. */
+const ALWAYS_READ = 200;
 
 /** A snapshot or an origin in cold storage, of which only the list tells anything. */
 interface ColdObject {
@@ -47,6 +56,8 @@ export interface ClusterPast {
   readonly cold?: readonly ColdObject[];
   /** The credentials may not list the archived changes. */
   readonly lacksChanges?: boolean;
+  /** Reads the past again, with all snapshots. Absent unless some are samples. */
+  readonly readWhole?: (() => Promise<ClusterPast>) | undefined;
   reach(folder: Folder, from: RevisionTime, isEnough?: ReachOptions['isEnough']): Promise<Reach>;
 }
 
@@ -91,6 +102,9 @@ export async function readPast(store: Store, prefix: string, options: PastOption
     notes,
     cold,
     lacksChanges,
+    readWhole: snapshots.some(({ isSample }) => isSample)
+      ? () => readPast(store, prefix, { ...options, focus: undefined })
+      : undefined,
     reach: ({ folder }, { revision }, isEnough) => findReach(store, folder, revision, { isEnough, signal }),
   };
 }
@@ -157,6 +171,25 @@ async function readEnd(store: Store, { folder, opening }: Folder, reaching: numb
   return end;
 }
 
+/** The newest first, and then the samples. A sample that cannot be read is left to the caller to explain. */
+async function* readKnown(
+  store: Store,
+  archives: readonly StoredArchive[],
+  options: PastOptions,
+): AsyncGenerator<KnownArchive & { readonly isSample?: true; readonly sound?: Candidate | undefined }> {
+  const { focus, signal } = options;
+  const old = focus ? archives.slice(0, -ALWAYS_READ) : [];
+  yield* newestFirst(store, archives.slice(old.length), { signal });
+  const readSample = async (known: KnownArchive) => {
+    const isUsable = judgeUse(known).moments === 'Yes' && !known.held.isCold;
+    const sound = isUsable ? await readCandidate(store, known, options).catch(() => undefined) : undefined;
+    return { ...known, sound, isSample: true } as const;
+  };
+  yield* await sampleSnapshots(old, focus ?? {}, (some) =>
+    Array.fromAsync(withFacts(store, some, { signal }), readSample),
+  );
+}
+
 /** The newest first. */
 async function readSnapshots(
   store: Store,
@@ -165,23 +198,22 @@ async function readSnapshots(
   notes: string[],
   cold: ColdObject[],
 ): Promise<Candidate[]> {
-  const { signal, skipsEncrypted } = options;
   const snapshots: Candidate[] = [];
   let sealed: string | undefined;
   let outvoted: string | undefined;
-  for await (const known of newestFirst(store, archives, { signal })) {
+  for await (const { isSample, sound, ...known } of readKnown(store, archives, options)) {
     const { moments, fault, why } = judgeUse(known);
     if (fault === 'Outvoted' && snapshots.length === 0) outvoted ??= `${known.held.key} was left out: it ${why}`;
     if (moments === 'No') continue;
     try {
-      const candidate = await readCandidate(store, known, options);
-      if (candidate !== undefined) snapshots.push({ ...candidate, ...(moments !== 'Yes' && { isDamaged: true }) });
+      const candidate = sound ?? (await readCandidate(store, known, options));
+      if (candidate) snapshots.push({ ...candidate, isSample, ...(moments !== 'Yes' && { isDamaged: true }) });
     } catch (error) {
       if (isColdError(error)) cold.push({ key: known.held.key, time: known.held.takenAt.getTime() });
       if (isBadArchive(error) && snapshots.length === 0) notes.push(`${known.held.key}: ${error.message}`);
       if (isColdError(error) || isBadArchive(error)) continue;
       // An older archive would hide that the key of the newest one is missing.
-      if (!isKeyError(error) || (snapshots.length === 0 && !skipsEncrypted)) throw error;
+      if (!isKeyError(error) || (snapshots.length === 0 && !options.skipsEncrypted)) throw error;
       sealed ??= known.held.key;
     }
   }

@@ -26,6 +26,8 @@ export interface Candidate extends RevisionTime {
    * As its notes say. It still tells of its history, but is a restore's last resort, and no moment is offered on it.
    */
   readonly isDamaged?: true;
+  /** Snapshots just before it may have been skipped: see `PastOptions.focus`. */
+  readonly isSample?: true | undefined;
 }
 
 /** A folder of changes that has objects. */

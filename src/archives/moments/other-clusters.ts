@@ -15,7 +15,7 @@ export const haveOverlapped = (a: ClusterHistory, b: ClusterHistory): boolean =>
  * Whether one etcd can have given both snapshots. Each revision takes an entry of its log, and a restore begins a new
  * log.
  */
-function canFollow(before: Candidate | undefined, after: Candidate | undefined): boolean {
+export function canFollow(before: Candidate | undefined, after: Candidate | undefined): boolean {
   if (before === undefined || after === undefined) return false;
   const writes = after.revision - before.revision;
   const entries = after.index === undefined || before.index === undefined ? writes : after.index - before.index;

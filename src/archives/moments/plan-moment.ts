@@ -10,7 +10,7 @@ import { type Moment, momentMissing } from '../format/moment.ts';
 import { findLead } from '../state/clock-skew.ts';
 import type { MomentPlan } from '../state/open-history.ts';
 import type { ChosenHistory } from './choose-history.ts';
-import type { ClusterPast } from './cluster-past.ts';
+import { type ClusterPast, findHistoryOf } from './cluster-past.ts';
 import type { Candidate, ClusterHistory } from './histories.ts';
 import { MAX_READ } from './newest-first.ts';
 import { planLast } from './plan-last.ts';
@@ -127,9 +127,19 @@ async function* planTime(
 }
 
 /** The newest deletion counts. So each snapshot is read with the changes up to the next one, from the newest on. */
-async function* planDeletion(past: ClusterPast, { snapshots, folder }: ClusterHistory): Plans {
-  const notes: string[] = [];
-  for (const [at, base] of snapshots.entries()) {
+async function* planDeletion(past: ClusterPast, history: ClusterHistory, after?: string, notes: string[] = []): Plans {
+  const { snapshots, folder } = history;
+  const from = snapshots.findIndex(({ key }) => key === after) + 1;
+  for (const [at, base] of snapshots.entries().drop(from)) {
+    if (base.isSample) {
+      const whole = await past.readWhole!();
+      return yield* planDeletion(
+        whole,
+        findHistoryOf(whole, base.key) ?? { ...history, snapshots: [] },
+        snapshots[at - 1]?.key,
+        notes,
+      );
+    }
     const next = snapshots[at - 1]?.revision ?? Number.POSITIVE_INFINITY;
     const reach = folder && (await past.reach(folder, base, ({ last }) => last >= next));
     const until = Math.min(reach?.last ?? 0, next);

@@ -15,20 +15,11 @@ import { avoidDamaged } from './avoid-damaged.ts';
 import { chooseHistory, findNamed, type HistoryHints } from './choose-history.ts';
 import { type ClusterPast, expectNoNewerCold, findHistoryOf, type PastOptions, readPast } from './cluster-past.ts';
 import { readExaminedPast } from './examined-past.ts';
-import type { Candidate, ClusterHistory } from './histories.ts';
+import type { ClusterHistory } from './histories.ts';
 import { describeEmptyStarts, withoutEmptyStarts } from './kubernetes-histories.ts';
 import { withoutOtherClusters } from './other-clusters.ts';
 import { findEnd, planBehind } from './plans.ts';
-
-type Bound = { readonly revision: number } | { readonly time: number };
-
-export interface Span {
-  readonly since?: Bound | undefined;
-  readonly until?: Bound | undefined;
-}
-
-const isBefore = (archive: Candidate, bound: Bound): boolean =>
-  'time' in bound ? archive.time <= bound.time : archive.revision < bound.revision;
+import { type Bound, isBefore, type Span } from './sample-snapshots.ts';
 
 /**
  * One unbroken history that ends at `until`, or with the newest change, and goes back to `since` if it can. Without

@@ -50,6 +50,9 @@ export async function tryPlans<T>(
   } catch (error) {
     const { cold = [] } = past;
     if (!(error instanceof ArchiveError && error.code === 'ARCHIVE_MOMENT_MISSING')) throw error;
+    // A snapshot that was skipped may have it. The search for a deletion has read them by itself.
+    if (past.readWhole && moment.kind !== 'beforeDeletion')
+      return tryPlans({ ...archives, focus: undefined }, moment, attempt);
     if (cold.length === 0) throw moment.kind === 'time' ? markTooEarly(error, past, archives, moment.time) : error;
     const { key } = cold.find(({ time }) => moment.kind !== 'time' || time <= moment.time) ?? cold.at(-1)!;
     throw momentMissing(

@@ -294,6 +294,24 @@ describe('changes', () => {
     expect(stderr).toContain(`\n  kubectl raftsman compact orders -n ${here.namespace} --keep 0\n`);
   });
 
+  test('get takes a snapshot only for a key that does not exist', async () => {
+    const [{ client, clientUrl }] = members.members as [(typeof members.members)[0]];
+    const get = (words: string) => plugin(`get orders -n HERE ${words}`, { PATH: forwardingTo(clientUrl) });
+    const countSnapshots = async () => {
+      const metrics = await (await fetch(`${clientUrl}/metrics`)).text();
+      return Number(/^grpc_server_started_total.*"Snapshot".* (\d+)$/m.exec(metrics)?.[1] ?? 0);
+    };
+    for (const key of ['/present/a', 'bare'])
+      await client.put({ key: Buffer.from(key), value: Buffer.from(`of ${key}`) });
+    const before = await countSnapshots();
+    for (const key of ['/present/a', 'bare'])
+      expect(await get(`${key} -o value`)).toMatchObject({ code: 0, stdout: `of ${key}` });
+    expect(rows((await get('--prefix /present/')).stdout).map(([key]) => key)).toEqual(['KEY', '/present/a']);
+    expect(await countSnapshots()).toBe(before);
+    expect(await get('/shop/a')).toMatchObject({ code: 1, stderr: expect.stringContaining('before-deletion') });
+    expect(await countSnapshots()).toBe(before + 1);
+  });
+
   test('of an external etcd, lists objects by kind and name, and undelete lists the deleted ones', async () => {
     const { client, clientUrl } = members.members[0]!;
     await here.put(kinds.cluster, 'reachable', { external: { engine: 'Embedded', endpoints: [clientUrl] } });

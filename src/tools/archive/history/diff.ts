@@ -28,24 +28,29 @@ import {
 import { type ComparedValue, formatBothValues } from './value-lines.ts';
 
 export const diff = (command: DiffCommand, io: Terminal, signal: AbortSignal): Promise<void> =>
-  withLooking({ ...command, onlyKeys: toNameFilter(command.selection) }, io, signal, async (looking) => {
-    const from = await looking.open(command.since);
-    const to = await looking.open(command.until);
-    const since = from.past.revision;
-    const until = to.past.revision;
-    if (command.until !== undefined && since > until)
-      throw new UsageError(`--since is revision ${since}, which is after revision ${until} of --until: swap them`);
-    const toSide = ({ past, selected }: View) => ({ ...past, history: past.decrypted, isWanted: selected.isWanted });
-    const differences = await compareMoments(toSide(from), toSide(to), signal);
-    const { output } = command;
-    if (differences.length === 0 && output !== 'json')
-      return looking.note(`no such ${to.selected.of} differ between revision ${since} and revision ${until}`);
-    if (output === 'yaml') return printLines(looking, from, to, differences);
-    const rows = await describeDifferences(looking, from, to, differences);
-    if (output === 'json') return printData(io, { since, until, changes: rows.map(toChangeData) }, output);
-    const names = rows[0]!.object ? ['NAMESPACE', 'KIND', 'NAME'] : ['KEY'];
-    printTable(io, ['WHAT', ...names, 'OLD REVISION', 'NEW REVISION', 'NOTE'], rows.map(formatCells));
-  });
+  withLooking(
+    { ...command, onlyKeys: toNameFilter(command.selection), isQuestion: true },
+    io,
+    signal,
+    async (looking) => {
+      const from = await looking.open(command.since);
+      const to = await looking.open(command.until);
+      const since = from.past.revision;
+      const until = to.past.revision;
+      if (command.until !== undefined && since > until)
+        throw new UsageError(`--since is revision ${since}, which is after revision ${until} of --until: swap them`);
+      const toSide = ({ past, selected }: View) => ({ ...past, history: past.decrypted, isWanted: selected.isWanted });
+      const differences = await compareMoments(toSide(from), toSide(to), signal);
+      const { output } = command;
+      if (differences.length === 0 && output !== 'json')
+        return looking.note(`no such ${to.selected.of} differ between revision ${since} and revision ${until}`);
+      if (output === 'yaml') return printLines(looking, from, to, differences);
+      const rows = await describeDifferences(looking, from, to, differences);
+      if (output === 'json') return printData(io, { since, until, changes: rows.map(toChangeData) }, output);
+      const names = rows[0]!.object ? ['NAMESPACE', 'KIND', 'NAME'] : ['KEY'];
+      printTable(io, ['WHAT', ...names, 'OLD REVISION', 'NEW REVISION', 'NOTE'], rows.map(formatCells));
+    },
+  );
 
 interface Row extends Difference {
   readonly object?: ObjectName | undefined;

@@ -34,13 +34,22 @@ import {
 
 export function get(command: GetCommand, io: Terminal, signal: AbortSignal): Promise<void> {
   const { source, selection, at } = command;
-  return withLooking({ ...command, onlyKeys: toNameFilter(selection) }, io, signal, async (looking) => {
-    const present =
-      source.kind === 'members' && at === undefined
-        ? await (await import('./present-keys.ts')).readPresent(source, selection, io.env, signal)
-        : undefined;
-    await printMoment(looking, present ?? (await looking.open(at)), command);
-  });
+  return withLooking(
+    { ...command, onlyKeys: toNameFilter(selection), isQuestion: true },
+    io,
+    signal,
+    async (looking) => {
+      let present: ReadView | undefined;
+      if (source.kind === 'members' && at === undefined) {
+        const [{ readPresent }, { askMembers }] = [
+          await import('./present-keys.ts'),
+          await import('../ask-members.ts'),
+        ];
+        present = await readPresent((ask) => askMembers(source, io.env, ask), selection, signal);
+      }
+      await printMoment(looking, present ?? (await looking.open(at)), command);
+    },
+  );
 }
 
 export async function printMoment(looking: Looking, { past, selected }: ReadView, form: Printing): Promise<void> {

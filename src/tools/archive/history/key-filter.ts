@@ -7,7 +7,7 @@ import type { IsWanted } from '../../../archives/state/records-at.ts';
 import type { TypedSelection } from '../history-flags.ts';
 import { RELEASE_MARK } from './helm-release.ts';
 
-const toLatin1 = (text: string): string => Buffer.from(text).toString('latin1');
+export const toLatin1 = (text: string): string => Buffer.from(text).toString('latin1');
 
 /** Passes all that is selected, and what tells of a Kubernetes and its kinds. Undefined if any key may be meant. */
 export function toNameFilter(typed: TypedSelection): IsWanted | undefined {

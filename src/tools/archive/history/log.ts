@@ -25,7 +25,8 @@ export async function log(command: LogCommand, io: Terminal, signal: AbortSignal
     throw new UsageError(`log reads ${command.source.isLocal ? '--local' : '--endpoints'} or an archive, not both`);
   const decryption = encryptionConfig === undefined ? undefined : await readEncryptionConfig(encryptionConfig);
   const note = noteTo(io);
-  return withSource({ ...command, decryption, onlyKeys: toKeyFilter(selection) }, io, signal, async (source) => {
+  const access = { decryption, onlyKeys: toKeyFilter(selection), isQuestion: true };
+  return withSource({ ...command, ...access }, io, signal, async (source) => {
     const { decrypted: history, times, key } = await source.newest(command);
     const selected = await new HistorySelection(selection, signal).in(history);
     const dating = await dateByLease(history, times, note, signal);

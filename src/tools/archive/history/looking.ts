@@ -3,7 +3,7 @@
 import { timestamp } from '../../../api/timestamp.ts';
 import { readEncryptionConfig } from '../../../archives/kubernetes/encryption-config.ts';
 import { decodeObject, type StoredObject } from '../../../archives/kubernetes/stored-object.ts';
-import type { Span } from '../../../archives/moments/plan-span.ts';
+import type { Span } from '../../../archives/moments/sample-snapshots.ts';
 import type { StoredKey } from '../../../archives/state/records-at.ts';
 import type { ChangeHistory } from '../../../archives/state/state-history.ts';
 import { firstSeen } from '../../../base/revision-times.ts';
@@ -41,7 +41,7 @@ export interface Looking {
 }
 
 export async function withLooking<T>(
-  command: SelectingCommand & Pick<SourceAccess, 'onlyKeys'>,
+  command: SelectingCommand & Pick<SourceAccess, 'onlyKeys' | 'isQuestion'>,
   io: Terminal,
   signal: AbortSignal,
   work: (looking: Looking) => Promise<T>,

@@ -11,7 +11,8 @@ import { describeSpan, expectPast, findRevision } from '../../../archives/moment
 import { readKnownRevisions } from '../../../archives/moments/known-revisions.ts';
 import { isBadArchive } from '../../../archives/moments/newest-first.ts';
 import { locateMoment } from '../../../archives/moments/open-moment.ts';
-import { extendPlan, planSpan, type Span } from '../../../archives/moments/plan-span.ts';
+import { extendPlan, planSpan } from '../../../archives/moments/plan-span.ts';
+import type { Span } from '../../../archives/moments/sample-snapshots.ts';
 import { tryPlans } from '../../../archives/moments/try-plans.ts';
 import {
   type HistoryOptions,
@@ -70,6 +71,8 @@ export interface SourceAccess {
   readonly decryption?: Decryption | undefined;
   /** Only these keys are asked for. Others may then be wrong. */
   readonly onlyKeys?: IsWanted | undefined;
+  /** Nothing is restored from it, so the facts of old snapshots need not all be read. */
+  readonly isQuestion?: boolean | undefined;
   /** Default: the members that the source names send their state. */
   readonly openMembers?: () => Promise<Pick<Opened, 'history' | 'times' | 'close'>>;
 }
@@ -118,6 +121,7 @@ export class OpenedSource {
       prefix: `${source.cluster}/`,
       clusterId: source.clusterId,
       keys: this.#keys,
+      focus: this.#focusOn(typeof when === 'string' ? {} : { until: when }),
       signal,
     };
     const { found, refusals, warnings } = await tryPlans(archives, moment, async (plan, wanted) => {
@@ -232,7 +236,8 @@ export class OpenedSource {
         return this.#openPlan({ objects: [source.key] });
       case 'cluster': {
         const store = this.#store!;
-        const options = { clusterId: source.clusterId, keys: this.#keys, signal };
+        const focus = this.#focusOn({ since, until });
+        const options = { clusterId: source.clusterId, keys: this.#keys, focus, signal };
         const plan = await planSpan(store, `${source.cluster}/`, { since, until }, options);
         plan?.notes?.forEach(noteTo(this.#io));
         if (plan !== undefined) return this.#openPlan(plan, { timesFor: findExactMoment({ since }) });
@@ -241,6 +246,10 @@ export class OpenedSource {
         );
       }
     }
+  }
+
+  #focusOn(span: Span): Span | undefined {
+    return this.#access.isQuestion ? span : undefined;
   }
 
   #openPlan(plan: MomentPlan, keeping?: Partial<HistoryOptions>): Promise<Opened> {
@@ -285,11 +294,12 @@ function toMoment(when: NonNullable<When>): Moment {
 }
 
 export async function withSource<T>(
-  { source, keys: named, decryption, onlyKeys }: HistoryCommand & Pick<SourceAccess, 'decryption' | 'onlyKeys'>,
+  command: HistoryCommand & Pick<SourceAccess, 'decryption' | 'onlyKeys' | 'isQuestion'>,
   io: Terminal,
   signal: AbortSignal,
   work: (opened: OpenedSource) => Promise<T>,
 ): Promise<T> {
+  const { source, keys: named, decryption, onlyKeys, isQuestion } = command;
   const keys = await openNamedKeys(named);
   const place = 'manifest' in source ? await openStoreAt(source, io) : undefined;
   const opened = new OpenedSource(source, io, signal, {
@@ -297,6 +307,7 @@ export async function withSource<T>(
     keys: keys ?? place?.keys,
     decryption,
     onlyKeys,
+    isQuestion,
   });
   try {
     return await work(opened);

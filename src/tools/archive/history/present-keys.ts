@@ -2,15 +2,13 @@
 
 import pMap from 'p-map';
 import { RecordView } from '../../../archives/format/etcd/record-view.ts';
-import type { IsWanted, StoredKey } from '../../../archives/state/records-at.ts';
+import type { StoredKey } from '../../../archives/state/records-at.ts';
 import type { ChangeHistory } from '../../../archives/state/state-history.ts';
+import type { Endpoint, Engine } from '../../../engines/engine.ts';
 import type { LiveKeys } from '../../../engines/live-keys.ts';
 import { KeyValue } from '../../../etcd/gen/kv.ts';
-import { askMembers } from '../ask-members.ts';
 import type { TypedSelection } from '../history-flags.ts';
-import type { MembersNamed } from '../source-flags.ts';
-import type { Terminal } from '../terminal.ts';
-import { toNameFilter } from './key-filter.ts';
+import { toLatin1, toNameFilter } from './key-filter.ts';
 import type { ReadView } from './looking.ts';
 import { HistorySelection, narrowTo } from './selection.ts';
 
@@ -20,40 +18,46 @@ const AT_ONCE = 32;
 /** Members without a majority answer no read, and still send a snapshot. */
 const PATIENCE_MS = 5_000;
 
+/** Runs `ask` with a connection to the members. */
+type AskMembers = <T>(ask: (engine: Engine, endpoints: readonly Endpoint[]) => Promise<T>) => Promise<T>;
+
 /** Undefined unless all that is named exists. The snapshot then tells why, as it does after any failure here. */
 export async function readPresent(
-  members: MembersNamed,
+  askMembers: AskMembers,
   typed: TypedSelection,
-  env: Terminal['env'],
   signal: AbortSignal,
 ): Promise<ReadView | undefined> {
-  const isWanted = toNameFilter({ words: typed.words, namespaces: [] });
-  if (isWanted === undefined) return undefined;
+  if (typed.words.length === 0 && !typed.prefix) return undefined;
   try {
-    const limits = { signal: AbortSignal.any([signal, AbortSignal.timeout(PATIENCE_MS)]) };
-    const { revision, keys } = await askMembers(members, env, (engine, endpoints) =>
-      readWanted(engine.keys(endpoints, limits), isWanted),
-    );
+    const { revision, keys } = await askMembers((engine, endpoints) => {
+      const limits = { signal: AbortSignal.any([signal, AbortSignal.timeout(PATIENCE_MS)]) };
+      return readWanted(engine.keys(endpoints, limits), typed);
+    });
     const history = toHistory(keys, revision);
     const selected = await new HistorySelection(typed, signal).in(history);
     const isThere = (name: string) => keys.map(({ key }) => key).some(narrowTo(selected, name));
-    const past = { history, decrypted: history, revision };
-    return selected.names.length > 0 && selected.names.every(isThere) ? { past, selected } : undefined;
+    const isAll = selected.names.length > 0 ? selected.names.every(isThere) : selected.of === 'keys' && keys.length > 0;
+    return isAll ? { past: { history, decrypted: history, revision }, selected } : undefined;
   } catch {
     signal.throwIfAborted();
     return undefined;
   }
 }
 
-async function readWanted(live: LiveKeys, isWanted: IsWanted) {
+async function readWanted(live: LiveKeys, { words, prefix = '' }: TypedSelection) {
   const revision = await live.revision();
-  const names: string[] = [];
-  for await (const { key } of live.read({ prefix: '' }, { revision, keysOnly: true }))
-    if (isWanted(key) && names.push(key) > MAX_KEYS) return { revision, keys: [] };
   const keys: StoredKey[] = [];
   const read = async (key: string) => {
     for await (const stored of live.read({ key }, { revision })) keys.push(stored);
   };
+  await pMap(new Set(words.map(toLatin1)), read, { concurrency: AT_ONCE });
+  // Only a list of all keys tells where an object is.
+  const isWanted = toNameFilter({ words, prefix, namespaces: [] });
+  if (keys.length > 0 || isWanted === undefined || words.some((word) => word.startsWith('/')))
+    return { revision, keys };
+  const names: string[] = [];
+  for await (const { key } of live.read({ prefix: toLatin1(prefix) }, { revision, keysOnly: true }))
+    if (isWanted(key) && names.push(key) > MAX_KEYS) return { revision, keys };
   await pMap(names, read, { concurrency: AT_ONCE });
   return { revision, keys };
 }

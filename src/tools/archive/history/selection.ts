@@ -11,6 +11,7 @@ import type { IsWanted } from '../../../archives/state/records-at.ts';
 import type { ChangeHistory } from '../../../archives/state/state-history.ts';
 import { UsageError } from '../flag-table.ts';
 import type { TypedSelection } from '../history-flags.ts';
+import { toLatin1 } from './key-filter.ts';
 
 interface Selecting {
   readonly isWanted: IsWanted;
@@ -31,8 +32,6 @@ export interface SelectedObjects extends Selecting {
 }
 
 export type Selected = SelectedKeys | SelectedObjects;
-
-const toLatin1 = (text: string): string => Buffer.from(text).toString('latin1');
 
 /** What one command selects. A command may read several histories, and looks at each only once for this. */
 export class HistorySelection {

@@ -9,7 +9,7 @@ import { measureUsage } from './measure-usage.ts';
 import { formatUsage, toUsageData } from './usage-layouts.ts';
 
 export const printUsage = (command: UsageCommand, io: Terminal, signal: AbortSignal): Promise<void> =>
-  withSource(command, io, signal, async (source) => {
+  withSource({ ...command, isQuestion: true }, io, signal, async (source) => {
     const past = await source.at(command.at);
     if (command.source.kind === 'cluster') noteTo(io)(`reading ${describePast(past)}`);
     const usage = await measureUsage(past.history, { revision: past.revision, prefix: command.prefix, signal });

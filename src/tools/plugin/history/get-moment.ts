@@ -1,16 +1,17 @@
-/** `get`: the keys or objects of a moment, from a snapshot that a member sends, or else from the store. */
+/** `get`: the keys or objects of a moment, from the members, or else from the store. */
 import { ArchiveError } from '../../../archives/format/types.ts';
 import { readEncryptionConfig } from '../../../archives/kubernetes/encryption-config.ts';
 import { printMoment } from '../../archive/history/get.ts';
 import { toNameFilter } from '../../archive/history/key-filter.ts';
-import { lookInto } from '../../archive/history/looking.ts';
+import { lookInto, type ReadView } from '../../archive/history/looking.ts';
 import { type NamedSource, OpenedSource, type SourceAccess } from '../../archive/history/open-source.ts';
+import { readPresent } from '../../archive/history/present-keys.ts';
 import { parsePrinting, parseSelection } from '../../archive/history-flags.ts';
 import { type Terminal, terminal } from '../../archive/terminal.ts';
 import type { PluginCommand } from '../flags/plugin-flags.ts';
 import { storeFor } from '../runs.ts';
 import { Failure, type Session } from '../session.ts';
-import { fetchHistory } from './member-history.ts';
+import { askMembers, fetchHistory } from './member-history.ts';
 import { withStore } from './store-history.ts';
 import { chooseSources } from './whole-history.ts';
 
@@ -31,13 +32,15 @@ export async function getMoment(
     stdout: (text) => screen.write(text),
     note: (text) => screen.tell(`Note: ${text}.`),
   };
-  const print = async (source: NamedSource, access: SourceAccess) => {
-    const opened = new OpenedSource(source, io, signal, { ...access, decryption, onlyKeys: toNameFilter(selection) });
+  const print = async (source: NamedSource, access: SourceAccess, present?: ReadView) => {
+    const onlyKeys = toNameFilter(selection);
+    const opened = new OpenedSource(source, io, signal, { ...access, decryption, onlyKeys, isQuestion: true });
     const looking = lookInto(opened, { selection, decryption, isStore: source.kind === 'cluster' }, io, signal);
-    await looking
-      .open(printing.at)
-      .then((view) => printMoment(looking, view, printing))
-      .finally(() => opened.close());
+    try {
+      await printMoment(looking, present ?? (await looking.open(printing.at)), printing);
+    } finally {
+      await opened.close();
+    }
   };
   const { found, changesStore, onlyStore } = await chooseSources(session, name);
   if (onlyStore === undefined && printing.at !== 'last') {
@@ -50,7 +53,11 @@ export async function getMoment(
         tlsFolder: undefined,
         user: undefined,
       } as const;
-      return await print(members, { openMembers: () => fetchHistory(session, cluster, 'get') });
+      const present =
+        printing.at === undefined
+          ? await readPresent((ask) => askMembers(session, cluster, 'get', ask), selection, signal)
+          : undefined;
+      return await print(members, { openMembers: () => fetchHistory(session, cluster, 'get') }, present);
     } catch (error) {
       const isOlder = printing.at !== undefined && error instanceof ArchiveError && MAY_BE_OLDER.includes(error.code);
       if (!isOlder || flags.member !== undefined) throw error;

@@ -15,6 +15,7 @@ import { parsePassword } from '../../../base/bare-text.ts';
 import { EngineError } from '../../../base/engine-error.ts';
 import { joinTimes, type RevisionTimes } from '../../../base/revision-times.ts';
 import type { Access } from '../../../engines/connection-credentials.ts';
+import type { Endpoint, Engine } from '../../../engines/engine.ts';
 import { type MemberState, openMemberState } from '../../../engines/member-state.ts';
 import { openEngine } from '../../../engines/register.ts';
 import { isNotFound } from '../../../kube/errors.ts';
@@ -60,9 +61,13 @@ export async function fetchHistory(
         ? void screen.tell('Times are not shown, since you may not read ConfigMaps.')
         : Promise.reject(error),
   );
-  const { history, reached, close } = await (isExternal(cluster)
-    ? fetchExternalState(session, cluster, verb)
-    : fetchState(session, cluster as RaftCluster, verb));
+  const { history, reached, close } = await askMembers(session, cluster, verb, (engine, endpoints, sender) => {
+    const showing = setInterval(() => screen.progress(`${sender} sends a snapshot`, ''), PROGRESS_MS);
+    return openMemberState(engine, endpoints, { signal }).finally(() => {
+      clearInterval(showing);
+      screen.endProgress();
+    });
+  });
   // The samples are by the clock of Kubernetes, and so is this one. It is rounded up like them: by then the revision
   // was reached.
   const newest = { ...reached, time: Math.ceil((reached.time + session.now - Date.now()) / 1000) * 1000 };
@@ -78,12 +83,19 @@ export function explainUndated({ screen }: Session, { lastDated }: MemberHistory
     );
 }
 
+/** `sender`: the name of the member or cluster that answers. */
+type Ask<T> = (engine: Engine, endpoints: readonly Endpoint[], sender: string) => Promise<T>;
+
+/** Its failures speak of a snapshot, which is the last resort of every command. */
+export const askMembers = <T>(session: Session, cluster: Live<AnyCluster>, verb: string, ask: Ask<T>): Promise<T> =>
+  isExternal(cluster) ? askExternal(session, cluster, verb, ask) : askOwn(session, cluster as RaftCluster, verb, ask);
+
 /**
  * An external etcd has no pod to forward a port to. So this machine connects to its endpoints, with the Secrets that
  * the operator uses.
  */
-async function fetchExternalState(session: Session, cluster: ExternalCluster, verb: string): Promise<MemberState> {
-  const { client, screen, signal, flags } = session;
+async function askExternal<T>(session: Session, cluster: ExternalCluster, verb: string, ask: Ask<T>): Promise<T> {
+  const { client, signal, flags } = session;
   const { name } = cluster.metadata;
   const { endpoints, secretNames = [] } = cluster.spec.external;
   if (flags.member !== undefined) throw new UsageError(`${name} is external, so --member names no pod: leave it out`);
@@ -105,38 +117,30 @@ async function fetchExternalState(session: Session, cluster: ExternalCluster, ve
   );
   if ('obstacle' in found) throw new Failure(found.obstacle.message);
   const engine = openEngine(engineTypeOf(cluster)!);
-  const showing = setInterval(() => screen.progress(`${name} sends a snapshot`, ''), PROGRESS_MS);
+  const members = endpoints.map((url) => ({ url, ...found.access }));
   try {
-    return await openMemberState(
-      engine,
-      endpoints.map((url) => ({ url, ...found.access })),
-      { signal },
-    );
+    return await ask(engine, members, name);
   } catch (error) {
     if (!(error instanceof EngineError) || signal.aborted) throw error;
     throw refuse(`${name} sends no snapshot to this machine: ${error.message}`);
   } finally {
-    clearInterval(showing);
-    screen.endProgress();
     engine.close();
   }
 }
 
-async function fetchState(session: Session, cluster: RaftCluster, verb: string): Promise<MemberState> {
-  const { screen, signal } = session;
+async function askOwn<T>(session: Session, cluster: RaftCluster, verb: string, ask: Ask<T>): Promise<T> {
+  const { signal } = session;
   const { name } = cluster.metadata;
   const forward = new MemberForward(session, verb);
   const engine = openEngine(cluster.spec.engine.type);
-  let showing: NodeJS.Timeout | undefined;
   try {
     const { member, url } = await forward.open(cluster);
-    showing = setInterval(() => screen.progress(`${member} sends a snapshot`, ''), PROGRESS_MS);
-    const fetchAs = (access: Access) => openMemberState(engine, [{ url, ...access }], { signal });
+    const askAs = (access: Access) => ask(engine, [{ url, ...access }], member);
     const tls = await readCertificates(session, cluster, secretsOf(cluster).client);
-    return await fetchAs({ tls }).catch(async (error) => {
+    return await askAs({ tls }).catch(async (error) => {
       const lacksRole = error instanceof EngineError && error.code === 'ENGINE_FORBIDDEN' && error.reason !== 'tls';
       if (!lacksRole) throw error;
-      return fetchAs(await readRootAccess(session, cluster));
+      return askAs(await readRootAccess(session, cluster));
     });
   } catch (error) {
     if (!(error instanceof EngineError) || signal.aborted) throw error;
@@ -145,8 +149,6 @@ async function fetchState(session: Session, cluster: RaftCluster, verb: string):
       pluginCommand('status', session.ref(name)),
     );
   } finally {
-    clearInterval(showing);
-    screen.endProgress();
     engine.close();
     forward.close();
   }

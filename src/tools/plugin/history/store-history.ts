@@ -7,7 +7,8 @@ import { describeRunning } from '../../../archives/contract/running-cluster.ts';
 import { expectEngine } from '../../../archives/format/check.ts';
 import { keysOfSecret } from '../../../archives/format/keys.ts';
 import { ArchiveError, type Keys } from '../../../archives/format/types.ts';
-import { planSpan, type Span } from '../../../archives/moments/plan-span.ts';
+import { planSpan } from '../../../archives/moments/plan-span.ts';
+import type { Span } from '../../../archives/moments/sample-snapshots.ts';
 import {
   type HistoryOptions,
   type MomentPlan,
@@ -59,7 +60,9 @@ export function readStoreHistory(
     const step = `Reading store ${reading.store}`;
     screen.progress(step, '');
     const plan: MomentPlan | undefined =
-      'key' in wanted ? { objects: [wanted.key] } : await planSpan(store, `${cluster}/`, wanted, options);
+      'key' in wanted
+        ? { objects: [wanted.key] }
+        : await planSpan(store, `${cluster}/`, wanted, { ...options, focus: wanted });
     if (plan === undefined) throw new Failure(`store ${reading.store} has no archive of ${cluster}`);
     const onProgress = (bytes: number, total: number) => screen.progress(step, '', Math.floor((100 * bytes) / total));
     const sparing = 'key' in wanted ? {} : { onlyKeys: wanted.onlyKeys, timesFor: findExactMoment(wanted) };

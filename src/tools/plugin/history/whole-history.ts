@@ -5,7 +5,7 @@
 import type { AnyCluster } from '../../../api/cluster.ts';
 import { findCondition } from '../../../api/conditions.ts';
 import { raftSnapshotPolicy } from '../../../api/kinds.ts';
-import type { Span } from '../../../archives/moments/plan-span.ts';
+import type { Span } from '../../../archives/moments/sample-snapshots.ts';
 import type { HistoryOptions } from '../../../archives/state/open-history.ts';
 import type { ChangeHistory } from '../../../archives/state/state-history.ts';
 import { joinTimes } from '../../../base/revision-times.ts';
