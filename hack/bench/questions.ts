@@ -78,7 +78,7 @@ export async function benchQuestions(rounds: number, etcdctl: string): Promise<r
 }
 
 /** The cluster has one key, so that the choice among its snapshots is all that grows. */
-export async function benchManySnapshots(rounds: number): Promise<Verdict> {
+async function benchManySnapshots(rounds: number): Promise<Verdict> {
   const folder = temporaryFolder('raftsman-bench-snapshots-');
   const members = await startMembers('Etcd');
   const [{ url }] = members.endpoints as [{ url: string }];
