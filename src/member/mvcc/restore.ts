@@ -323,7 +323,8 @@ export class Restorer {
     }
     if (marker === sectionMarker) {
       const name = keyOf(this.#take('a name'));
-      this.#sections.set(name, this.#take('a section').slice());
+      // The piece may be a Buffer, whose `slice` makes no copy.
+      this.#sections.set(name, new Uint8Array(this.#take('a section')));
       return;
     }
     if (marker !== recordMarker) this.#fail(`marker ${marker} is neither a record nor the end`);

@@ -232,6 +232,23 @@ test('can change while they are read: the same keys at another revision, but for
   );
 });
 
+test('keep nothing of a piece, so that one Buffer can bring them all', () => {
+  const store = small();
+  for (let id = 1; id <= 500; id++) store.grantLease(`${id}`, 60);
+  const users = bytes('anybody');
+  const whole = join(store.snapshot({ ...options, sections: { users } }).slices());
+  const [restorer, memory] = [new Restorer(), Buffer.alloc(1_000)];
+  for (let at = 0; at < whole.length; at += memory.length)
+    restorer.write(memory.subarray(0, Buffer.from(whole).copy(memory, 0, at)));
+  memory.fill(0);
+  const { store: restored, sections } = restorer.finish();
+  expect([content(restored), restored.leases.size, [...sections.get('users')!]]).toEqual([
+    content(store),
+    500,
+    [...users],
+  ]);
+});
+
 test('have format 1, which releases without leases can read, until there is a lease', () => {
   const store = small();
   const format = (): number => join(store.snapshot(options).slices())[8]!;
