@@ -14,6 +14,8 @@ export function describeFailure(error: unknown, session: Session | undefined): s
   if (error instanceof ApiError) return `Kubernetes refuses: ${error.body?.message || error.message}`;
   if (error instanceof TransportError)
     return `Kubernetes at ${session?.server.origin} does not answer (${error.message}). Check the context: kubectl config get-contexts`;
-  if ((error as NodeJS.ErrnoException).syscall !== undefined) return (error as Error).message;
+  // The code that it shares with `raftsman archive` refuses with plain errors.
+  const { name, syscall, message } = error as NodeJS.ErrnoException;
+  if (name === 'Error' || syscall !== undefined) return message;
   throw error;
 }
