@@ -10,6 +10,12 @@ test('members of one cluster get the same hash, and those of another get their o
   expect(await hashRootPassword('pässword ', 'other')).not.toBe(hash);
 });
 
+test('the hash is that of a member of 0.11.0, beside which it may begin', async () => {
+  expect(await hashRootPassword('pässword', 'one')).toBe(
+    '$2a$10$bnJBpRT.s2.6.eq45kZLg.kIGUbNRrsq/31R8jp5KrfZHg7Xfh1N2',
+  );
+});
+
 test.each([undefined, '', '\n'])('root never gets the password %j', async (value) => {
   expect(await hashRootPassword(value, 'one')).toBeUndefined();
 });

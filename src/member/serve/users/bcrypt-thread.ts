@@ -1,9 +1,11 @@
 /**
  * A thread of its own for bcrypt, which takes a processor for a tenth of a second each time. `passwords.ts` starts it.
  */
+import { randomBytes } from 'node:crypto';
+import { on } from 'node:events';
 import { getPriority, setPriority } from 'node:os';
 import { parentPort } from 'node:worker_threads';
-import { compareSync, hashSync } from 'bcryptjs';
+import { hashPassword, matchesHash, SALT_BYTES } from '../../../etcd/bcrypt.ts';
 
 export type Task =
   | { readonly id: number; readonly password: string; readonly cost: number }
@@ -19,7 +21,9 @@ export interface Done {
 // is lower already stays, since raising it needs a right that pods lack.
 setPriority(Math.max(3, getPriority()));
 
-parentPort!.on('message', (task: Task) => {
-  const result = 'cost' in task ? hashSync(task.password, task.cost) : compareSync(task.password, task.hash);
+for await (const [task] of on(parentPort!, 'message') as AsyncIterable<[Task]>) {
+  const result = await ('cost' in task
+    ? hashPassword(task.password, randomBytes(SALT_BYTES), task.cost)
+    : matchesHash(task.password, task.hash));
   parentPort!.postMessage({ id: task.id, result } satisfies Done);
-});
+}
