@@ -159,7 +159,7 @@ export const restore = (
     const [{ engine }, place] = [pods, await placeIn(folder)];
     const fetched = join(place.dataDir, 'fetched');
     if (engine === 'Embedded') mkdirSync(place.dataDir);
-    const ofMoment = firstJob[0] === 'moment' ? [compactAbove, ...(engine === 'Embedded' ? ['--sum'] : [])] : [];
+    const ofMoment = firstJob[0] === 'moment' ? [compactAbove] : [];
     const first = await runJob(pods, [...firstJob, `--engine=${engine}`, ...ofMoment]);
     const { key, checksum, changes, revision } = first.result;
     const archive = [`--key=${key}`, `--checksum=${checksum}`];
