@@ -8,7 +8,7 @@ export type ByteAt = (place: number, at: number) => number;
 
 /** A byte, or the end of the key. */
 const BASE = 257;
-/** So few keys stay in the processor's cache. */
+/** The most keys that are sorted by comparisons. They stay in the processor's cache. */
 const FEW = 12;
 /** Of the bytes that all keys of a run share. Without a limit, long keys could be read again for each run. */
 const MAX_SKIPPED = 32;

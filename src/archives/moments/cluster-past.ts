@@ -36,7 +36,7 @@ export interface PastOptions {
 /** How far the clocks of the pods that take snapshots and archive changes may be apart. */
 export const CLOCKS_APART_MS = 600_000;
 
-/** So many of the newest snapshots are read for every question. */
+/** How many of the newest snapshots every question reads. */
 const ALWAYS_READ = 200;
 
 /** A snapshot or an origin in cold storage, of which only the list tells anything. */

@@ -136,8 +136,7 @@ export const escapeControls = (text: string): string => text.replace(/[^\P{C}\n\
 
 /** The same for bytes that may be no text. */
 export function escapeBytes(bytes: Buffer): string {
-  const text = bytes.toString();
-  if (isUtf8(bytes)) return escapeControls(text);
+  if (isUtf8(bytes)) return escapeControls(bytes.toString());
   return bytes.toString('latin1').replace(/[^ -~\n\t]/g, (character) => hexEscape(character.charCodeAt(0)));
 }
 

@@ -46,8 +46,9 @@ export async function compareMoments(from: Side, to: Side, signal?: AbortSignal)
 /** Within one history, only a key that was written between the two moments can differ. */
 async function findWritten(from: Side, to: Side, signal: AbortSignal | undefined): Promise<IsWanted> {
   const written = new Set<string>();
+  const [after, until] = [Math.min(from.revision, to.revision), Math.max(from.revision, to.revision)];
   const changes = to.history.changes((buffer, { keyAt, keyEnd }, revision) => {
-    if (revision > from.revision === revision > to.revision) return;
+    if (revision <= after || revision > until) return;
     const key = buffer.toString('latin1', keyAt, keyEnd);
     if (from.isWanted(key) || to.isWanted(key)) written.add(key);
   });
