@@ -34,7 +34,9 @@ const began = Type.Object(
     endTime: time('By this time, the keys were gone.'),
     keys: count('The number of keys just before, without those that are known to have a lease.'),
     isExact: Type.Optional(
-      flag("Whether the Job for changes saw the deletions. Otherwise these are bounds, from the operator's counts."),
+      flag(
+        'Whether the Job for changes saw the deletions, and ended leases cannot explain them. Otherwise these are bounds.',
+      ),
     ),
   },
   { description: 'When the drop began. Absent if nothing but the two snapshots tells.' },
@@ -92,6 +94,12 @@ export const keyDropsStatus = {
     Type.Object(series, {
       description:
         'The interim snapshots that the policy took because the number of keys fell. While it keeps falling, the pauses between them grow, up to an hour.',
+    }),
+  ),
+  snapshotsForGrowth: Type.Optional(
+    Type.Object(series, {
+      description:
+        'The interim snapshots that the policy took because the number of keys doubled. While it keeps doubling, the pauses between them grow, up to an hour.',
     }),
   ),
   snapshotsNearQuota: Type.Optional(

@@ -68,6 +68,8 @@ export type ReportedCopy = Type.Static<typeof copySchema>;
 const deletionRunSchema = Type.Object({ revision: count, time: count, endTime: count, keys: count });
 export type DeletionRun = Type.Static<typeof deletionRunSchema>;
 
+export type SeenDeletions = Pick<Type.Static<typeof clusterSchema>, 'deletionRuns' | 'noLeaseAfter'>;
+
 const clusterSchema = Type.Object({
   name,
   /** Of several that apply, the later one counts. */
@@ -107,6 +109,8 @@ const clusterSchema = Type.Object({
   snapshotsStamp: Type.Optional(Type.String()),
   /** The largest of the last hour, the oldest first. */
   deletionRuns: Type.Optional(Type.Array(deletionRunSchema)),
+  /** No put after this revision had a lease. Absent: any may have had one. */
+  noLeaseAfter: Type.Optional(count),
   /** Received, and not in the store yet. */
   waitingBytes: count,
   /** How far the pod's clock is ahead of the store's, or behind it if negative. Absent below 30 s. */

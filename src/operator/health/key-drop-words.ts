@@ -45,7 +45,7 @@ export function describeKeyDrops(policy: RaftSnapshotPolicy, snapshots: readonly
   const missing = missingKeys === undefined ? '' : `. ${capitalize(describeMissing(missingKeys))}`;
   const story =
     newest.began &&
-    `the number of keys fell from ${newest.began.keys} to ${keysAfter} ${describeWhen(newest.began)}${missing}. The last snapshot before that is ${snapshotName}`;
+    `${describeFall(newest.began, keysAfter)}${missing}. The last snapshot before that is ${snapshotName}`;
   return {
     isOverridden,
     message: story
@@ -63,6 +63,12 @@ export function describeKeyDrops(policy: RaftSnapshotPolicy, snapshots: readonly
     steps: [...ways, { words: 'To accept it:', command: acceptCommand }],
   };
 }
+
+/** The Job for changes counts deletions. Only the next snapshot counts the keys that are left, with newer ones. */
+const describeFall = (began: NonNullable<KeyDrop['began']>, keysAfter: number): string =>
+  began.isExact
+    ? `${began.keys - keysAfter} keys were deleted ${describeWhen(began)}, and the next snapshot has ${keysAfter}`
+    : `the number of keys fell from ${began.keys} to ${keysAfter} ${describeWhen(began)}`;
 
 /** The end is rounded up, so one second has two times. */
 function describeWhen({ time, endTime }: NonNullable<KeyDrop['began']>): string {
@@ -132,7 +138,9 @@ function listWaysBack(
       words: 'To bring back the objects, after a preview:',
       command: pluginCommand('undelete', cluster, span),
     };
-    return { ways: areTwoHistories ? [undelete] : [look(list), undelete], listsChanges: !areTwoHistories };
+    if (areTwoHistories) return { ways: [undelete] };
+    // A longer stretch has objects that were deleted on purpose.
+    return { ways: drop.began?.isExact ? [look(list), undelete] : [look(list)], listsChanges: true };
   }
   if (areTwoHistories) {
     const command = pluginCommand('restore', cluster, `snapshot ${drop.snapshotName} --prefix /`);

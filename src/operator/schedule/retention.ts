@@ -39,15 +39,18 @@ export interface Kept {
    */
   readonly isBase?: boolean | undefined;
   /**
-   * Whether it was taken only to make restores shorter, or to judge a fall in the number of keys. The others are judged
-   * as if it did not exist.
+   * Whether it was taken only to make restores shorter, or to judge a change in the number of keys. The others are
+   * judged as if it did not exist.
    */
   readonly isInterim?: boolean | undefined;
   /** Whether this interim one may be all that has the revisions since the one before it. */
   readonly isBeforeCompaction?: boolean | undefined;
   /** Whether most keys were gone in the next snapshot. Only the limits delete it. */
   readonly isHeld?: boolean | undefined;
-  /** Whether it is from just after a drop. Its old revisions may be all that has the last values of the lost keys. */
+  /**
+   * Whether the next snapshot is compared with it, or it is from just after a drop. Its old revisions may then be all
+   * that has the last values of the lost keys.
+   */
   readonly showsDrop?: boolean | undefined;
   /** Whether it must not be deleted now, as when a restore reads it. */
   readonly inUse?: boolean | undefined;

@@ -4,7 +4,7 @@
  */
 import { MIN_DROPPED_KEYS } from '../../api/key-drop.ts';
 import type { ChangeEntry } from '../../archives/changes/change-entries.ts';
-import type { DeletionRun } from '../../archives/contract/follow-report.ts';
+import type { DeletionRun, SeenDeletions } from '../../archives/contract/follow-report.ts';
 import { RecordView } from '../../archives/format/etcd/record-view.ts';
 import { MINUTE_MS } from '../../base/time-units.ts';
 
@@ -29,20 +29,31 @@ export class DeletionRuns {
   #lost = 0;
   /** The first deletions of the last two stretches of `MARGIN_MS`, the older one first. */
   #starts: (Start & { readonly receivedTime: number })[] = [];
+  #noLeaseAfter: number;
+
+  /** It gets all changes after `revision`. */
+  constructor(revision: number) {
+    this.#noLeaseAfter = revision;
+  }
+
+  /** The changes up to this revision never come. */
+  skipTo(revision: number): void {
+    this.#noLeaseAfter = revision;
+  }
 
   /** The changes were made between `earliest` and `time`. */
   add(changes: readonly ChangeEntry[], earliest: number, time: number): void {
     if (this.#open && time - this.#open.endTime > CALM_MS) this.#end();
     for (const { isDeletion, revision, record } of changes) {
       if (isDeletion) this.#noteDeletion({ revision, time: earliest }, time);
-      else if (this.#open && this.#isCreation(record) && --this.#lost === 0) this.#end();
+      else this.#notePut(revision, record);
     }
   }
 
-  /** The oldest first. */
-  list(now: number): DeletionRun[] {
+  report(now: number): SeenDeletions {
     this.#ended = this.#ended.filter(({ endTime }) => now - endTime < REMEMBERED_MS);
-    return selectLargest([...this.#ended, ...(this.#open ? [this.#open] : [])]);
+    const deletionRuns = selectLargest([...this.#ended, ...(this.#open ? [this.#open] : [])]);
+    return { ...(deletionRuns.length > 0 && { deletionRuns }), noLeaseAfter: this.#noLeaseAfter };
   }
 
   #noteDeletion(start: Start, time: number): void {
@@ -56,9 +67,10 @@ export class DeletionRuns {
     this.#open.endTime = time;
   }
 
-  #isCreation(record: Buffer): boolean {
+  #notePut(revision: number, record: Buffer): void {
     this.#record.read(record, 0, record.length);
-    return this.#record.version === 1;
+    if (Number(this.#record.lease) !== 0) this.#noLeaseAfter = revision;
+    if (this.#open && this.#record.version === 1 && --this.#lost === 0) this.#end();
   }
 
   #end(): void {

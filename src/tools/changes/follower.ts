@@ -115,7 +115,6 @@ export class Follower {
     const kept = keeping.report(this.#hasStored ? this.#ledger?.notes : undefined);
     const trouble = this.#outbox.trouble ?? this.#trouble;
     const working = kept.needsSnapshotAfter === undefined ? 'Following' : 'NeedsSnapshot';
-    const deletionRuns = this.#ledger?.deletionRuns.list(systemClock.now()) ?? [];
     const away = this.#outbox.trouble ? 'StoreAway' : 'ClusterAway';
     return {
       name: cluster.name,
@@ -129,7 +128,7 @@ export class Follower {
       atRiskSeconds: Math.round(performance.now() - (this.#safe ?? this.#began).at) / 1000,
       waitingBytes: this.#outbox.waitingBytes + (this.#ledger?.bytes ?? 0),
       clockAheadSeconds: clock.aheadSeconds,
-      ...(deletionRuns.length > 0 && { deletionRuns }),
+      ...this.#ledger?.deletionRuns.report(systemClock.now()),
       ...kept,
     };
   }

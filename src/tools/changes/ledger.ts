@@ -53,7 +53,7 @@ export class Ledger {
   safe: Reading | undefined;
   /** The memory of the changes since the last cut. */
   bytes = 0;
-  readonly deletionRuns = new DeletionRuns();
+  readonly deletionRuns: DeletionRuns;
   readonly #earlierSafeUntil: number;
   #changes: ChangeEntry[] = [];
   #times: RevisionTime[] = [];
@@ -67,6 +67,7 @@ export class Ledger {
     this.clusterId = clusterId;
     this.folder = folder;
     this.revision = revision;
+    this.deletionRuns = new DeletionRuns(revision);
     this.witnesses = witnesses;
     this.#earlierSafeUntil = safeUntil;
   }
@@ -101,6 +102,7 @@ export class Ledger {
   /** Gives up the changes up to this revision. Call `cut` first. */
   skipTo(revision: number): void {
     this.revision = revision;
+    this.deletionRuns.skipTo(revision);
     this.#reportedAt = undefined;
     // Their revisions will never come.
     this.#ahead = this.#ahead.filter((reading) => reading.revision >= revision);

@@ -3,14 +3,14 @@ import * as fc from 'fast-check';
 import { KeyValue } from '../../../src/etcd/gen/kv.ts';
 import { DeletionRuns } from '../../../src/tools/changes/deletion-runs.ts';
 
-const record = (version: number) =>
+const record = (version: number, lease = '0') =>
   Buffer.from(
     KeyValue.encode({
       key: Buffer.from('k'),
       value: Buffer.alloc(0),
       createRevision: 1,
       modRevision: 1,
-      lease: '0',
+      lease,
       version,
     }).finish(),
   );
@@ -18,10 +18,11 @@ const kinds = {
   delete: { isDeletion: true, record: record(0) },
   create: { isDeletion: false, record: record(1) },
   update: { isDeletion: false, record: record(2) },
+  lease: { isDeletion: false, record: record(2, '7') },
 };
 
 class Cluster {
-  readonly runs = new DeletionRuns();
+  readonly runs = new DeletionRuns(0);
   revision = 0;
   time = 1_000_000;
 
@@ -33,7 +34,7 @@ class Cluster {
     return this;
   }
 
-  list = () => this.runs.list(this.time);
+  list = () => this.runs.report(this.time).deletionRuns ?? [];
 }
 
 test('one request is a run of its revision and its time, for an hour', () => {
@@ -42,6 +43,14 @@ test('one request is a run of its revision and its time, for an hour', () => {
   expect(cluster.change('update', 900).list()).toEqual([{ revision: 2, time, endTime: time, keys: 400 }]);
   expect(cluster.change('create', 400).list()).toHaveLength(1);
   expect(cluster.change('update', 1, 3_600_000).list()).toEqual([]);
+});
+
+test('the report tells after which revision no put had a lease, and knows nothing of skipped ones', () => {
+  const cluster = new Cluster();
+  const read = () => cluster.runs.report(cluster.time).noLeaseAfter;
+  expect([cluster.change('create') && read(), cluster.change('lease').change('update') && read()]).toEqual([0, 2]);
+  cluster.runs.skipTo(50);
+  expect(read()).toBe(50);
 });
 
 test('a queue is no run, and does not move the beginning of one by more than two seconds', () => {

@@ -7,7 +7,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "190"
+    raftsman.dev/extent: "193"
 spec:
   group: raftsman.dev
   names:
@@ -941,7 +941,8 @@ spec:
                             minimum: 0
                             maximum: 9007199254740991
                           isExact:
-                            description: Whether the Job for changes saw the deletions. Otherwise these are bounds, from the operator's counts.
+                            description: Whether the Job for changes saw the deletions, and ended leases cannot explain them. Otherwise these are
+                              bounds.
                             type: boolean
                       byRestore:
                         description: Whether a restore that a person asked for explains the drop. It then raises no alert.
@@ -973,6 +974,22 @@ spec:
                   maximum: 9007199254740991
                 snapshotsForFalls:
                   description: The interim snapshots that the policy took because the number of keys fell. While it keeps falling, the
+                    pauses between them grow, up to an hour.
+                  type: object
+                  required:
+                    - firstTime
+                    - lastTime
+                  properties:
+                    firstTime:
+                      description: The time of the first snapshot in the present series.
+                      type: string
+                      format: date-time
+                    lastTime:
+                      description: The time of the last one.
+                      type: string
+                      format: date-time
+                snapshotsForGrowth:
+                  description: The interim snapshots that the policy took because the number of keys doubled. While it keeps doubling, the
                     pauses between them grow, up to an hour.
                   type: object
                   required:

@@ -466,7 +466,8 @@ spec:
                           minimum: 0
                           maximum: 9007199254740991
                         isExact:
-                          description: Whether the Job for changes saw the deletions. Otherwise these are bounds, from the operator's counts.
+                          description: Whether the Job for changes saw the deletions, and ended leases cannot explain them. Otherwise these are
+                            bounds.
                           type: boolean
                     byRestore:
                       description: Whether a restore that a person asked for explains the drop. It then raises no alert.

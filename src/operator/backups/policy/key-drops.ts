@@ -24,6 +24,8 @@ type Snapshot = Live<RaftSnapshot>;
 export const completedAt = ({ status }: RaftSnapshot): string => status?.completionTime ?? '';
 export const isRegular = ({ metadata }: RaftSnapshot): boolean => metadata.annotations?.[INTERIM] === undefined;
 
+export const countLasting = ({ status }: RaftSnapshot): number => (status?.keys ?? 0) - (status?.leasedKeys ?? 0);
+
 export const listWithCopies = ({ runs, copies }: Observed): readonly Snapshot[] => [...runs, ...(copies?.made ?? [])];
 
 /** The drops whose snapshots are held now, the oldest first. */
@@ -65,6 +67,13 @@ export function listCounted({ policy, runs }: Observed, now: Date): readonly Sna
         judgeArchive(snapshot) !== undefined && !isOutvoted(snapshot) && !isAhead(new Date(completedAt(snapshot)), now),
     )
     .sort(newestFirst);
+}
+
+/** The newest snapshot, if this count is of a later revision of its data. */
+export function findComparable(observed: Observed, count: KeyCount, now: Date): Snapshot | undefined {
+  const [newest] = listCounted(observed, now);
+  const { clusterId, revision = count.revision } = newest?.status ?? {};
+  return clusterId === observed.counted?.clusterId && revision < count.revision ? newest : undefined;
 }
 
 export function findComparedTime(observed: Observed, now: Date): string | undefined {
@@ -132,39 +141,41 @@ function listBeforeFall(fall: Fall | undefined, earlier: readonly Snapshot[]): r
 }
 
 /** The revisions of two histories cannot be compared, and Vault, Nomad and Consul have none. */
-function dateDrop({ deletionRuns = [] }: Observed, before: Snapshot, next: Snapshot, fall: Fall | undefined) {
-  const { clusterId, revision: after, leasedKeys = 0 } = before.status ?? {};
+function dateDrop({ followed }: Observed, before: Snapshot, next: Snapshot, fall: Fall | undefined) {
+  const { clusterId, revision: after, leasedKeys = 0, startTime = completedAt(before) } = before.status ?? {};
   const { revision: until } = next.status ?? {};
   if (after === undefined || until === undefined || clusterId !== next.status?.clusterId) return undefined;
   const leases = { leasedBefore: leasedKeys, leasedAfter: next.status?.leasedKeys ?? 0 };
-  return findBeginning({ ...countKeys(before, next), after, until, ...leases }, fall, deletionRuns);
+  const times = { time: startTime, endTime: completedAt(next) };
+  return findBeginning({ ...countKeys(before, next), after, until, ...leases, times }, fall, followed ?? {});
 }
 
 /** Whether a snapshot at this count would show a drop, or extend one, if no key that has gone had a lease. */
 export function mayBeDrop(observed: Observed, count: KeyCount, now: Date): boolean {
-  const earlier = listCounted(observed, now);
-  const { clusterId, leasedKeys, ...newest } = earlier[0]?.status ?? {};
+  const newest = findComparable(observed, count, now);
+  if (newest === undefined) return false;
+  const { clusterId, leasedKeys, revision: first = 0, keys: known = 0 } = newest.status!;
   const { revision } = count;
-  const { revision: first = revision, keys: known = 0 } = newest;
-  if (clusterId !== observed.counted?.clusterId || revision <= first) return false;
   const since = (observed.counted?.counts ?? []).filter((other) => other.revision > first && other.revision < revision);
   // The keys that have come since the snapshot may all have a lease.
   const keys = count.keys - Math.max(0, ...since.map((other) => other.keys - known));
   if (known - keys < MIN_DROPPED_KEYS) return false;
   const status = { clusterId, revision, keys, leasedKeys };
-  return [...listBeforeFall(findFallUntil(observed, status, earlier), earlier), earlier[0]!].some((before) =>
+  const earlier = listCounted(observed, now);
+  return [...listBeforeFall(findFallUntil(observed, status, earlier), earlier), newest].some((before) =>
     isDrop(observed, countKeys(before, { status })),
   );
 }
 
-/** For each drop, the first snapshot after its beginning, and the one that has its count. */
-export function listAfterDrops(observed: Observed, now: Date): readonly Snapshot[] {
+/** The newest snapshot, and for each drop the first one after its beginning, and the one that has its count. */
+export function listForDrops(observed: Observed, now: Date): readonly Snapshot[] {
   const snapshots = listCounted(observed, now);
-  return listKeyDrops(observed, now).flatMap(({ time, began }) => {
+  const afterDrops = listKeyDrops(observed, now).flatMap(({ time, began }) => {
     const upToDrop = snapshots.filter((snapshot) => completedAt(snapshot) <= time);
     const first = began && upToDrop.findLast(({ status }) => status!.revision! >= began.revision);
     return upToDrop.filter((snapshot) => snapshot === first || completedAt(snapshot) === time);
   });
+  return [...snapshots.slice(0, 1), ...afterDrops];
 }
 
 export function isDrop(

@@ -4,7 +4,7 @@
  */
 import { type KeyDrop, makesUpFor } from '../../../api/key-drop.ts';
 import { timestamp } from '../../../api/timestamp.ts';
-import type { DeletionRun } from '../../../archives/contract/follow-report.ts';
+import type { DeletionRun, SeenDeletions } from '../../../archives/contract/follow-report.ts';
 import { MINUTE_MS } from '../../../base/time-units.ts';
 import type { KeyCount } from '../../resources/key-drops/key-counts.ts';
 
@@ -18,14 +18,17 @@ export interface Fall {
   readonly before: KeyCount | undefined;
   readonly highest: KeyCount;
   readonly lowest: KeyCount;
+  /** The counts show no other fall between the two revisions. */
+  readonly isAlone?: boolean;
 }
 
 /** The largest fall that began by revision `until`, and went on after revision `after`. */
 export function findFall(counts: readonly KeyCount[], after: number, until: number): Fall | undefined {
   const depth = ({ highest, lowest }: Fall) => highest.keys - lowest.keys;
-  return listFalls(counts)
+  const [largest, another] = listFalls(counts)
     .filter(({ highest, lowest }) => highest.revision < until && lowest.revision > after)
-    .sort((a, b) => depth(b) - depth(a))[0];
+    .sort((a, b) => depth(b) - depth(a));
+  return largest && { ...largest, isAlone: another === undefined };
 }
 
 function listFalls(counts: readonly KeyCount[]): Fall[] {
@@ -50,33 +53,39 @@ export interface DropFacts extends Pick<KeyDrop, 'keysBefore' | 'keysAfter'> {
   /** The keys with a lease in those snapshots. Neither a count nor a deletion tells which keys have one. */
   readonly leasedBefore: number;
   readonly leasedAfter: number;
+  /** When the first began, and when the second was complete. */
+  readonly times: { readonly time: string; readonly endTime: string };
 }
 
-/** Undefined unless the deletions from then on explain the drop: their put-back has to end it. */
-export function findBeginning(drop: DropFacts, fall: Fall | undefined, runs: readonly DeletionRun[]): KeyDrop['began'] {
+/**
+ * The deletions from then on must explain the drop, even if all leases that may have ended are among them: their
+ * put-back has to end it. Otherwise it counts from the earlier snapshot on.
+ */
+export function findBeginning(drop: DropFacts, fall: Fall | undefined, seen: SeenDeletions): KeyDrop['began'] {
   const { keysBefore, keysAfter, after, until, leasedBefore, leasedAfter } = drop;
+  const { deletionRuns = [], noLeaseAfter = Number.POSITIVE_INFINITY } = seen;
   const explains = (keys: number) => makesUpFor({ keysBefore, keysAfter }, keys);
+  const runs = deletionRuns.filter(
+    ({ revision, keys }) => revision > after && revision <= until && keys >= countNotable(keysBefore),
+  );
+  const whole = fall || runs.length > 0 ? { revision: after + 1, ...drop.times, keys: keysBefore } : undefined;
   const roughKeys = (fall?.highest.keys ?? 0) - Math.max(leasedBefore, leasedAfter);
-  const rough = fall?.before && explains(roughKeys) ? { ...fall, before: fall.before } : undefined;
-  const first = Math.max(after, rough?.before.revision ?? 0) + 1;
-  const all = runs.filter(
-    ({ revision, keys }) => revision >= first && revision <= until && keys >= countNotable(keysBefore),
-  );
+  const before = explains(roughKeys) ? fall?.before : undefined;
+  const first = Math.min(until, Math.max(after, before?.revision ?? 0) + 1);
+  const rough = before && { revision: first, ...toBounds(before.time, fall!.lowest.countedTime), keys: roughKeys };
+  const all = runs.filter(({ revision }) => revision >= first);
+  // Any number of leases may have come and gone. If keys fell only once, that still tells the time.
+  if (noLeaseAfter > after)
+    return rough && fall?.isAlone && all.length === runs.length ? { ...rough, revision: after + 1 } : whole;
+
   const countBefore = (some: readonly DeletionRun[]) => some.reduce((sum, run) => sum + run.keys, keysAfter);
+  const leasedGone = Math.max(0, leasedBefore - leasedAfter);
   const together = selectAroundLargest(all);
-  const own = [together, all].find((some) => some.length > 0 && explains(countBefore(some)));
-  if (own) {
-    const endedLeases = Math.max(0, Math.min(leasedBefore - leasedAfter, countBefore(own) - keysBefore));
-    const began = { revision: own[0]!.revision, ...toBounds(own[0]!.time, own.at(-1)!.endTime) };
-    return { ...began, keys: countBefore(own) - endedLeases, ...(own === together && { isExact: true }) };
-  }
-  return (
-    rough && {
-      revision: Math.min(first, until),
-      ...toBounds(rough.before.time, rough.lowest.countedTime),
-      keys: roughKeys,
-    }
-  );
+  const own = [together, all].find((some) => some.length > 0 && explains(countBefore(some) - leasedGone));
+  if (own === undefined) return rough ?? whole;
+  const endedLeases = Math.max(0, Math.min(leasedGone, countBefore(own) - keysBefore));
+  const began = { revision: own[0]!.revision, ...toBounds(own[0]!.time, own.at(-1)!.endTime) };
+  return { ...began, keys: countBefore(own) - endedLeases, ...(own === together && { isExact: true }) };
 }
 
 /** The runs that belong to the same fall as the largest one. */

@@ -58,7 +58,7 @@ export interface PolicyControllerOptions<P extends ScheduledPolicy, R extends Sc
     | 'restoreTimes'
     | 'space'
     | 'counted'
-    | 'deletionRuns'
+    | 'followed'
   >;
   /**
    * Called before a run is deleted, so that what belongs to the run is deleted too. Resolves to the run if another

@@ -3,7 +3,7 @@
 import type { Explanation } from '../../../api/conditions.ts';
 import type { KeyDrop } from '../../../api/key-drop.ts';
 import type { RunStatus, ScheduledPolicy, ScheduledPolicyStatus, ScheduledRun } from '../../../api/scheduled.ts';
-import type { DeletionRun } from '../../../archives/contract/follow-report.ts';
+import type { SeenDeletions } from '../../../archives/contract/follow-report.ts';
 import type { EventInput } from '../../../kube/contract.ts';
 import type { Live, Manifest } from '../../../kube/objects.ts';
 import type { ManifestOf } from '../../../kube/shapes.ts';
@@ -112,7 +112,7 @@ export interface PolicyObserved<P extends ScheduledPolicy, R extends ScheduledRu
   /** Absent until the operator has counted the cluster's keys. */
   readonly counted?: CountedKeys | undefined;
   /** As the Job for changes reports them. */
-  readonly deletionRuns?: readonly DeletionRun[] | undefined;
+  readonly followed?: SeenDeletions | undefined;
   /** The drops in the policy's status that are of a cluster which it named before. */
   readonly formerDrops?: readonly KeyDrop[] | undefined;
   /** Absent: the policy does not watch its cluster's quota. */

@@ -11,7 +11,7 @@ import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import { listReportedDrops } from '../../resources/key-drops/holds.ts';
 import type { KeyCount } from '../../resources/key-drops/key-counts.ts';
-import { completedAt, isDrop, isRegular, listCounted } from './key-drops.ts';
+import { completedAt, countLasting, findComparable, isDrop, isRegular, listCounted } from './key-drops.ts';
 import type { PolicyObserved } from './policy-types.ts';
 
 type Observed = PolicyObserved<RaftSnapshotPolicy, RaftSnapshot>;
@@ -22,7 +22,6 @@ interface Return {
   readonly missingKeys: number | undefined;
 }
 
-const countLasting = ({ status }: RaftSnapshot) => (status?.keys ?? 0) - (status?.leasedKeys ?? 0);
 const countBefore = ({ began, keysBefore }: KeyDrop) => began?.keys ?? keysBefore;
 
 const hasRegained = (drop: KeyDrop, keys: number, percent: number) =>
@@ -64,11 +63,10 @@ export function findReturn(observed: Observed, drops: readonly KeyDrop[], now: D
  * After an accepted drop, it lets the policy notice the next deletion.
  */
 export function mayBeReturn(observed: Observed, count: KeyCount, now: Date): boolean {
-  const { policy, counted } = observed;
-  const [newest] = listCounted(observed, now);
-  const { clusterId, revision = count.revision, leasedKeys = 0 } = newest?.status ?? {};
-  if (newest === undefined || clusterId !== counted?.clusterId || count.revision <= revision) return false;
-  const [keysAfter, present] = [countLasting(newest), count.keys - leasedKeys];
+  const { policy } = observed;
+  const newest = findComparable(observed, count, now);
+  if (newest === undefined) return false;
+  const [keysAfter, present] = [countLasting(newest), count.keys - (newest.status?.leasedKeys ?? 0)];
   const reported = listReportedDrops(policy).at(-1);
   if (reported) return isWhole(reported, present) && !hasRegained(reported, keysAfter, BACK_PERCENT);
   const { keyDrops = [], snapshotsForFalls } = policy.status ?? {};

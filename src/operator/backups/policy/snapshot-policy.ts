@@ -57,14 +57,14 @@ import { FleetQueues, waitOf, wokenBy } from './fleet-queue.ts';
 import { setFormerAside } from './former-cluster.ts';
 import { listHeld, planHolds } from './holds-plan.ts';
 import { keptOf, toRetention } from './kept-runs.ts';
-import { listAfterDrops } from './key-drops.ts';
+import { listForDrops } from './key-drops.ts';
 import { awaitsKey, listStandIns, planMakeUp } from './make-up.ts';
 import { clusterWatch, findPolicyObstacle, policyController } from './policy-controller.ts';
 import { hasEnded } from './policy-failures.ts';
 import { no, type PolicyVerdict, yes } from './policy-status.ts';
 import type { ExtraRun, ObservedCopies, PolicyObserved, RunKind } from './policy-types.ts';
 import { listRestoreTimes } from './restore-times.ts';
-import { planSnapshotForFall } from './snapshot-for-fall.ts';
+import { planSnapshotsForCount } from './snapshot-for-count.ts';
 
 export const POLICY_CONTROLLER = 'policy';
 
@@ -82,11 +82,11 @@ export const snapshotRuns: RunKind<RaftSnapshotPolicy, RaftSnapshot> = {
       [...runs, ...ofCluster.filter(({ spec }) => spec.copyOf !== undefined)],
       usesWithKey,
     );
-    const afterDrops = listAfterDrops(observed, now);
+    const forDrops = listForDrops(observed, now);
     return (run) => ({
       ...keptOf(run, restorable.has(run)),
       isHeld: held.has(run.metadata.name),
-      showsDrop: afterDrops.includes(run),
+      showsDrop: forDrops.includes(run),
     });
   },
   setAside: setFormerAside,
@@ -99,9 +99,9 @@ export const snapshotRuns: RunKind<RaftSnapshotPolicy, RaftSnapshot> = {
   extra: (observed, now, failures) =>
     snapshotAfterRestore(observed) ??
     snapshotBeforeCompaction(observed, now) ??
-    preferEarlier(
+    planSnapshotsForCount(observed, now).reduce(
+      preferEarlier,
       chooseExtra(planMakeUp(observed, now, failures), snapshotForChanges(observed, now)),
-      planSnapshotForFall(observed, now),
     ) ??
     planFirstSnapshot(observed),
   steps: (observed, expired, now) => {
@@ -218,11 +218,9 @@ function chooseExtra(makeUp: ExtraRun | undefined, forChanges: ExtraRun | undefi
   return isEarlier && !(INTERIM in forChanges.annotations) ? forChanges : makeUp;
 }
 
-/** Any snapshot shows a drop, so the one for a fall is taken only if no other comes first. */
-function preferEarlier(other: ExtraRun | undefined, forFall: ExtraRun | undefined): ExtraRun | undefined {
-  if (!other || !forFall) return other ?? forFall;
-  return (other.notBefore?.getTime() ?? 0) <= (forFall.notBefore?.getTime() ?? 0) ? other : forFall;
-}
+/** Any snapshot counts the keys, so the one for a count is taken only if no other comes first. */
+const preferEarlier = (other: ExtraRun | undefined, forCount: ExtraRun): ExtraRun =>
+  other && (other.notBefore?.getTime() ?? 0) <= forCount.notBefore!.getTime() ? other : forCount;
 
 /**
  * The snapshots on which the oldest moments of the cluster's other policies build. The follower cuts changes at any
@@ -463,8 +461,7 @@ export function snapshotPolicyController(deps: Dependencies): ControllerDefiniti
           chooseSaver(views.policies.byIndex('cluster', clusterKey), new Date(deps.clock.now()))?.metadata.name ===
             policy.metadata.name,
         counted: deps.keys.of(clusterKey),
-        deletionRuns: deps.changes.inStores(clusterKey).find(({ report }) => report?.deletionRuns)?.report
-          ?.deletionRuns,
+        followed: deps.changes.inStores(clusterKey).find(({ report }) => report?.noLeaseAfter !== undefined)?.report,
         restoreTimes: listRestoreTimes(cluster, views.restores.byIndex('target', clusterKey)),
       };
     },

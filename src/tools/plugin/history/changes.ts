@@ -64,7 +64,7 @@ export async function changes(session: Session, { words: [name = '', ...words], 
     });
     if (way === undefined && !diffs?.quiet) await expectKnownObjects(history, selected, note, signal);
     if (diffs?.quiet) screen.tell(describeQuiet(diffs.quiet));
-    const { from, to } = await explainList(session, name, wanted, whole, way);
+    const { from, to, isShort } = await explainList(session, name, wanted, whole, way);
     if (flags.output) return;
     if (asksForLoss && cluster && selected.of === 'keys' && way?.object === undefined) {
       const isLost = await adviseOnLoss(session, {
@@ -73,7 +73,7 @@ export async function changes(session: Session, { words: [name = '', ...words], 
         deletions: { prefix: wanted.prefix, from, to },
         drop,
       });
-      if (way && !isLost) screen.tell('Each of these keys exists again, or had a lease.');
+      if (way && !isLost && !isShort) screen.tell('Each of these keys exists again, or had a lease.');
     } else if (way && !(await adviseObjectUndo(session, name, cluster, { history, way, change: diffs?.last, signal })))
       adviseWayBack(session, name, cluster, way);
   } finally {
@@ -96,7 +96,7 @@ async function explainList(
     await explainBeginning(session, name, whole, isShort);
   if (isShort || (way === undefined && wanted.since !== undefined))
     await adviseOtherStores(session, name, whole.changesStore);
-  if (flags.output) return { from, to };
+  if (flags.output) return { from, to, isShort };
   if (way === undefined)
     screen.tell(
       from <= to
@@ -105,7 +105,7 @@ async function explainList(
     );
   if (way?.revision !== undefined) explainUndated(session, whole, way.revision + 1);
   if (way?.caveat) screen.tell(way.caveat);
-  return { from, to };
+  return { from, to, isShort };
 }
 
 /** Resolves to false for keys, deletions and a deleted cluster, which have other ways back. */

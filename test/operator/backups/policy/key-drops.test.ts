@@ -332,17 +332,24 @@ test.each([
   expect(story.created.map(({ metadata }) => metadata.annotations?.[INTERIM])).toEqual(Array(started).fill('true'));
 });
 
-test('a drop has the bounds of the counts, and its snapshots push no scheduled one out', () => {
-  const story = new Counting().count(1050, 400, true).count(5, 401, true).takeWith(ofC(5, 401), interim);
+test.each([
+  ['without a report of leases', undefined, 101],
+  ['without leases', { noLeaseAfter: 0 }, 401],
+])('%s, a drop has the times of the counts, and its snapshots push no scheduled one out', (_, followed, revision) => {
+  const story = new Counting();
+  story.observed = { ...story.observed, followed };
+  story.count(1050, 400, true).count(5, 401, true).takeWith(ofC(5, 401), interim);
   const [, before, after] = story.counts.map(({ time }) => timestamp(new Date(time)));
-  expect(story.began).toEqual({ revision: 401, time: before, endTime: after, keys: 1050 });
-  expect(story.alarm?.message).toMatch(/fell from 1050 to 5 between .* --what delete --since 401 /);
+  expect(story.began).toEqual({ revision, time: before, endTime: after, keys: 1050 });
+  expect(story.alarm?.message).toMatch(new RegExp(`fell from 1050 to 5 between .* --what delete --since ${revision} `));
   expect(story.takeWith(ofC(6, 500)).takeWith(ofC(6, 600)).records.size).toBe(3);
   expect(story.accept().records.size).toBe(1);
 });
 
 test('a loop may have begun just before the highest count', () => {
-  const story = new Counting().count(1010, 150).count(1012, 160).count(0, 1200, true).takeWith(ofC(0, 1200), interim);
+  const story = new Counting();
+  story.observed = { ...story.observed, followed: { noLeaseAfter: 0 } };
+  story.count(1010, 150).count(1012, 160).count(0, 1200, true).takeWith(ofC(0, 1200), interim);
   expect(story.began).toMatchObject({ revision: 151, keys: 1012 });
 });
 
@@ -350,9 +357,28 @@ test('the Job for changes tells the revision and the second, but a small run bef
   const story = new Counting();
   const time = Date.parse(hoursAgo(-story.hour));
   const run = (revision: number, keys: number) => ({ revision, time: time + revision, endTime: time + revision, keys });
-  story.observed = { deletionRuns: [run(50, 900), run(120, 9), run(300, 1045)] };
+  story.observed = { followed: { deletionRuns: [run(50, 900), run(120, 9), run(300, 1045)], noLeaseAfter: 0 } };
   story.count(5, 310, true).takeWith(ofC(5, 310), interim);
   expect(story.began).toMatchObject({ revision: 300, time: timestamp(new Date(time)), keys: 1050, isExact: true });
+  expect(story.alarm?.message).toMatch(/^1045 keys were deleted at \S+, and the next snapshot has 5\./);
+});
+
+test('a count far below the lasting keys skips the pause, but only once if its snapshot does not come', () => {
+  const story = new Counting(400).count(700, 200, true).takeWith({ ...ofC(1000, 200), leasedKeys: 0 }, interim);
+  story.policy.status!.snapshotsForFalls = { firstTime: hoursAgo(5), lastTime: hoursAgo(-story.hour) };
+  const taken = story.created.length;
+  story.pass(60 * SECOND).count(5, 300, true);
+  expect(story.created).toHaveLength(taken + 1);
+  expect(story.pass(600 * SECOND).count(4, 301, true).created).toHaveLength(taken + 1);
+});
+
+test.each([
+  ['exact', 0, ['changes', 'undelete']],
+  ['one that leases could explain', 305, ['changes']],
+])('if the beginning is %s, a Kubernetes gets its commands', (_, noLeaseAfter, verbs) => {
+  const story = new Story().takeWith(ofC(1000, 100, { kubernetes: true }));
+  story.observed = { followed: { deletionRuns: [{ revision: 300, time: 0, endTime: 0, keys: 995 }], noLeaseAfter } };
+  expect(story.takeWith(ofC(5, 310)).alarm?.message.match(/(?<=kubectl raftsman )\w+/g)).toEqual(verbs);
 });
 
 test('a snapshot in the middle of a fall hides no drop, and a fall that goes on extends it', () => {

@@ -1,5 +1,9 @@
 /** A policy's plans in steps of 15 seconds, with the counts and the runs of deletions that a cluster would cause. */
 import { describe, expect, test } from '@jest/globals';
+import * as fc from 'fast-check';
+import { turn } from '../../../../src/base/turn.ts';
+import { KeyValue } from '../../../../src/etcd/gen/kv.ts';
+import { withDefaults } from '../../../../src/etcd/requests.ts';
 import { KeyCounts } from '../../../../src/operator/resources/key-drops/key-counts.ts';
 import { DeletionRuns } from '../../../../src/tools/changes/deletion-runs.ts';
 import { hoursAgo } from '../../resources/backups.ts';
@@ -7,10 +11,10 @@ import { interim, Story } from './policy-story.ts';
 
 const SECOND = 1 / 3600;
 
-/** Its next scheduled snapshot is years away. */
+/** Its next scheduled snapshot is days away. */
 class Cluster extends Story {
   readonly counts = new KeyCounts();
-  readonly runs = new DeletionRuns();
+  readonly runs = new DeletionRuns(100);
   readonly restoreTimes: object[] = [];
   revision = 100;
   interims = 0;
@@ -19,7 +23,7 @@ class Cluster extends Story {
   readonly hasChanges: boolean;
 
   constructor(lasting: number, leased: number, hasChanges: boolean) {
-    super({ suspend: false, schedule: '0 0 29 2 *', retention: { last: 3 } });
+    super({ suspend: false, schedule: '0 0 1 * *', retention: { last: 3 } });
     [this.lasting, this.leased, this.hasChanges] = [lasting, leased, hasChanges];
     this.hoursToTake = SECOND;
     this.#takeSnapshot({}).wait(120);
@@ -36,8 +40,10 @@ class Cluster extends Story {
   /** One request, which deletes keys if the number is negative. */
   change(keys: number, kind: 'lasting' | 'leased' = 'lasting'): this {
     this[kind] += keys;
-    const deletion = { isDeletion: true, revision: ++this.revision };
-    if (keys < 0 && this.hasChanges) this.runs.add(Array(-keys).fill(deletion), this.#now, this.#now);
+    const created = withDefaults(KeyValue, { key: Buffer.from('k'), version: 1, lease: kind === 'leased' ? '7' : '0' });
+    const record = Buffer.from(KeyValue.encode(created).finish());
+    const change = { isDeletion: keys < 0, revision: ++this.revision, record };
+    this.runs.add(Array(Math.abs(keys)).fill(change), this.#now, this.#now);
     return this;
   }
 
@@ -53,7 +59,8 @@ class Cluster extends Story {
       this.hour += 15 * SECOND;
       this.#count();
       const { restoreTimes } = this;
-      this.observed = { counted: this.counts.of('n/c'), deletionRuns: this.runs.list(this.#now), restoreTimes };
+      const followed = this.hasChanges ? this.runs.report(this.#now) : undefined;
+      this.observed = { counted: this.counts.of('n/c'), followed, restoreTimes };
       this.pass(0);
       for (; this.interims < this.created.length; this.interims++) this.#takeSnapshot(interim);
     }
@@ -119,16 +126,75 @@ describe.each([
     expect(grown.change(-50, 'leased').putBack(990).alarm).toBeUndefined();
   });
 
+  test.each([
+    [0, 500, 490],
+    [150, 900, 900],
+  ])('keys that came since a snapshot of %i are guarded: %i more, and then %i fewer', (first, more, fewer) => {
+    const cluster = start(first).change(more).wait(45).change(-fewer).wait(105);
+    expect(cluster.drop).toMatchObject({ keysBefore: first + more, keysAfter: first + more - fewer });
+    expect(cluster.wait(300).records.has(cluster.drop!.snapshotName)).toBe(true);
+  });
+
+  test('an import gets its first snapshot after 30 seconds, and the next at doubling pauses', () => {
+    const cluster = start(0);
+    const load = (seconds: number) => cluster.wait(seconds, () => cluster.change(1000)).interims;
+    expect([load(30), load(15)]).toEqual([0, 1]);
+    expect(load(900)).toBeLessThanOrEqual(5);
+  });
+
+  test.each([
+    [0, 9],
+    [100, 99],
+  ])('%i keys and %i more get no snapshot', (first, more) => {
+    expect(start(first).change(more).wait(120).interims).toBe(0);
+  });
+
+  test('a second deletion after a put-back has a date and a snapshot of its own', () => {
+    const cluster = start(520).change(-500).wait(120).putBack(500).wait(60).change(-501);
+    const { revision } = cluster;
+    expect(cluster.wait(105).drop).toMatchObject({ keysBefore: 520, keysAfter: 19, began: { revision } });
+  });
+
+  test('waves of leased keys neither delay the notice of a deletion, nor date it later', () =>
+    fc.assert(
+      fc.property(fc.nat(12), fc.nat(4), fc.constantFrom(120, 300, 900), async (waves, deletedAt, size) => {
+        await turn();
+        const cluster = start(200);
+        const step = (at: number) => cluster.change([size, 0, -size, 0, 0][at % 5]!, 'leased').wait(15);
+        const steps = 5 * waves + deletedAt;
+        for (let at = 0; at < steps; at++) step(at);
+        const [{ revision }, time] = [cluster.change(-200), hoursAgo(-cluster.hour)];
+        for (let at = steps; at < steps + 8; at++) step(at);
+        const { began, ...drop } = cluster.drop!;
+        expect(drop).toMatchObject({ keysBefore: 200, keysAfter: 0 });
+        expect(began?.revision ?? 0).toBeLessThanOrEqual(revision);
+        expect((began?.time ?? '') <= time).toBe(true);
+      }),
+      { seed: 2, numRuns: 10 },
+    ));
+
   test('a queue that fills and drains gets its snapshots at doubling pauses', () => {
     const cluster = start(300);
-    for (let round = 0; round < 30; round++) cluster.change(-250).wait(60).change(250).wait(60);
-    expect(cluster.interims).toBeLessThanOrEqual(7);
+    const counts = Array.from({ length: 30 }, () => cluster.change(-250).wait(60).change(250).wait(60).interims);
+    // Each snapshot of the full queue lets the one of the next fall skip its pause.
+    expect(counts[29]).toBeLessThanOrEqual(2 * 7);
+    expect(counts[29]! - counts[14]!).toBeLessThanOrEqual(4);
   });
 });
 
-test('leases that have expired a while before are not the beginning', () => {
-  const cluster = new Cluster(1000, 300, true).change(-200, 'leased').wait(900).change(-990).wait(120);
-  expect(cluster.drop?.began).toMatchObject({ revision: 102, isExact: true });
+test.each([
+  ['too few to explain the drop are not its beginning', 50, { revision: 102, isExact: true }],
+  ['enough to explain a part of the drop make its list begin at the snapshot', 200, { revision: 101 }],
+])('leases that have expired a while before, and are %s', (_, ended, expected) => {
+  const cluster = new Cluster(1000, 300, true).change(-ended, 'leased').wait(900).change(-990).wait(120);
+  const { revision, isExact } = cluster.drop!.began!;
+  expect({ revision, isExact }).toEqual(expected);
+});
+
+test('after a put with a lease, no beginning is exact', () => {
+  const cluster = new Cluster(1000, 0, true).change(1, 'leased').wait(60).change(-990).wait(120);
+  expect(cluster.drop?.began).toMatchObject({ revision: 101 });
+  expect(cluster.drop?.began?.isExact).toBeUndefined();
 });
 
 test('two deletions that are far apart have bounds, and no exact time', () => {
