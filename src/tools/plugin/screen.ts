@@ -107,10 +107,10 @@ export class Screen {
     process.stderr.write([...lines, ...commands.map((line) => `  ${this.formatCommand(line)}`), ''].join('\n'));
   }
 
-  /** The same for a command that is meant for another Kubernetes than that of `--context`. */
-  tellForElsewhere(text: string, command: string): void {
+  /** The same for commands that are meant for another Kubernetes than that of `--context`. */
+  tellForElsewhere(text: string, ...commands: readonly string[]): void {
     this.tell(text);
-    process.stderr.write(`  ${plain(command)}\n`);
+    for (const command of commands) process.stderr.write(`  ${plain(command)}\n`);
   }
 
   /**

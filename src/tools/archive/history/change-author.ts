@@ -1,5 +1,6 @@
 /** Names the program that has made a change, from the object's `managedFields`. No name is better than a wrong one. */
 import { isDeepStrictEqual } from 'node:util';
+import { withoutUpkeep } from '../../../archives/kubernetes/clean-object.ts';
 import {
   fieldAt,
   isJsonObject,
@@ -40,6 +41,20 @@ export function listAppliers(...objects: readonly KubernetesObject[]): string[] 
   return [...new Set(applies.map((entry) => String(entry['manager'])))];
 }
 
+/** The programs that own more than a part of the status. */
+export const listManagers = (object: KubernetesObject): string[] =>
+  listEntries(object).flatMap((entry) => (entry['subresource'] === 'status' ? [] : [String(entry['manager'])]));
+
+/** The programs that have lost a field by this change. `author` counts if it has changed one of its own. */
+export function listOverruled(before: KubernetesObject, after: KubernetesObject, author?: string): string[] {
+  const left = listEntries(after).filter((entry) => entry['manager'] !== author);
+  const later = new Map(left.map((entry) => [identify(entry), entry['fieldsV1']]));
+  const [old, now] = [before, after].map(withoutUpkeep);
+  return listEntries(before)
+    .filter((entry) => gainsChanged(later.get(identify(entry)), entry['fieldsV1'], old, now, true))
+    .map((entry) => String(entry['manager']));
+}
+
 function listEntries(object: KubernetesObject | undefined): JsonObject[] {
   const entries = object?.metadata['managedFields'];
   return Array.isArray(entries) ? entries.filter(isJsonObject) : [];
@@ -48,12 +63,17 @@ function listEntries(object: KubernetesObject | undefined): JsonObject[] {
 const identify = (entry: JsonObject): string =>
   JSON.stringify(['manager', 'operation', 'subresource', 'apiVersion'].map((field) => entry[field] ?? ''));
 
-/** `had` and `has`: the fields that an entry owns. The other two are the values at that place of the object. */
-function gainsChanged(had: unknown, has: unknown, before: unknown, after: unknown): boolean {
+/**
+ * `had` and `has`: the fields that an entry owns. The next two are the values at that place of the object.
+ * `skipsMaps`: the program that has created a map owns it, also when others own all that is in it.
+ */
+function gainsChanged(had: unknown, has: unknown, before: unknown, after: unknown, skipsMaps = false): boolean {
   if (!isJsonObject(has) || isDeepStrictEqual(before, after)) return false;
   const steps = Object.keys(has).filter((step) => step !== '.');
-  if (steps.length === 0) return had === undefined;
-  return steps.some((step) => gainsChanged(fieldAt(had, step), has[step], follow(before, step), follow(after, step)));
+  if (steps.length === 0) return had === undefined && !(skipsMaps && isJsonObject(before));
+  return steps.some((step) =>
+    gainsChanged(fieldAt(had, step), has[step], follow(before, step), follow(after, step), skipsMaps),
+  );
 }
 
 /** A step is `f:` and a field's name, `k:` and the keys of a list's item, or `v:` and an item itself. */

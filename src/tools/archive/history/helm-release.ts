@@ -1,61 +1,137 @@
 /**
- * Finds the upgrade of Helm that has made a change. Helm keeps each revision of a release in a Secret, whose labels
- * tell its state.
+ * Finds an upgrade in Helm's records. Helm keeps each revision of a release in a Secret or ConfigMap. It creates that
+ * record with a `pending-` state before its first change, and writes the result into it after its last.
  */
+import { gunzipSync } from 'node:zlib';
+import { fieldAt, type KubernetesObject } from '../../../archives/kubernetes/object-json.ts';
+import { type ObjectKey, parseObjectKey } from '../../../archives/kubernetes/object-keys.ts';
 import { decodeObject } from '../../../archives/kubernetes/stored-object.ts';
 import { mapKeysAt } from '../../../archives/state/records-at.ts';
 import type { ChangeHistory } from '../../../archives/state/state-history.ts';
-import type { ObjectChange } from './undo-patch.ts';
+import { parseYaml } from '../../../base/saved-yaml.ts';
 
-/** In the key of each of those Secrets. */
-export const RELEASE_MARK = '/sh.helm.release.v1.';
+const RECORD_MARK = '/sh.helm.release.v1.';
+const MAX_RECORD_BYTES = 64 << 20;
 
 export interface HelmRelease {
   readonly name: string;
   readonly namespace: string;
-  /** The one that was deployed before the change. Undefined if that is not known, or Helm has deleted it. */
-  readonly revision: number | undefined;
-  /** False for a change without an author. A release that is stuck stays pending while others change its objects. */
-  readonly isCertain: boolean;
 }
+
+export interface Manifest {
+  /** Without hooks. */
+  readonly objects: readonly KubernetesObject[];
+  /** Only Helm 4 applies on the server side. */
+  readonly isServerSide: boolean;
+}
+
+/** The newest revision of a release, if a rollback to the one before it reverts nothing else. */
+export interface Upgrade {
+  /** Helm's revision. */
+  readonly number: number;
+  /** Its first and last revision in the history. */
+  readonly began: number;
+  readonly ended: number;
+  readonly old: Manifest;
+  readonly next: Manifest;
+}
+
+/** `doubt`: why no rollback can be advised, as a clause. */
+export type HelmWork = { readonly isUnderway: boolean } & (Upgrade | { readonly doubt: string });
+
+interface RecordWrite {
+  readonly number: number;
+  readonly createRevision: number;
+  readonly modRevision: number;
+  readonly version: number;
+  /** Undefined if the record is encrypted. */
+  readonly state: string | undefined;
+}
+
+export const isRecordKey = (key: string): boolean => key.includes(RECORD_MARK);
+
+/** Undefined for any other object. */
+export function parseRecord({ resource, namespace, name }: ObjectKey): (HelmRelease & { number: number }) | undefined {
+  const [, release, number] = /^sh\.helm\.release\.v1\.(.+)\.v(\d+)$/.exec(name) ?? [];
+  if (!release || !namespace || !['secrets', 'configmaps'].includes(resource)) return undefined;
+  return { name: release, namespace, number: Number(number) };
+}
+
+export function readRelease({ metadata: { annotations = {} } }: KubernetesObject): HelmRelease | undefined {
+  const [name, namespace] = ['name', 'namespace'].map((part) => annotations[`meta.helm.sh/release-${part}`]);
+  return name && namespace ? { name, namespace } : undefined;
+}
+
+/** Without the keys, the version tells: only hooks make Helm write a record in between. */
+const isPending = ({ state, version }: RecordWrite): boolean => state?.startsWith('pending-') ?? version === 1;
 
 /**
- * Undefined unless Helm has made the change. `prefix`: of the object's Kubernetes. `at`: the revision of the change.
+ * What Helm had last begun by the revision `at`. Undefined for an installation, and for a release that is uninstalled.
+ * `prefix`: of its Kubernetes.
  */
-export async function findHelmRelease(
+export async function findHelmWork(
   history: ChangeHistory,
-  { prefix, at }: { readonly prefix: string; readonly at: number },
-  { after, author }: Pick<ObjectChange, 'after' | 'author'>,
+  { prefix, at, name, namespace }: HelmRelease & { readonly prefix: string; readonly at: number },
   signal: AbortSignal,
-): Promise<HelmRelease | undefined> {
-  const { annotations = {} } = after.object.metadata;
-  const [name, namespace] = ['name', 'namespace'].map((part) => annotations[`meta.helm.sh/release-${part}`]);
-  if (!name || !namespace || (author ?? 'helm') !== 'helm') return undefined;
-  const beginning = `${prefix}secrets/${namespace}${RELEASE_MARK}${name}.v`;
-  const isOfRelease = (key: string) => key.startsWith(beginning) && /^\d+$/.test(key.slice(beginning.length));
-  const readRecords = (revision: number) =>
-    mapKeysAt(
-      history,
-      revision,
-      isOfRelease,
-      ({ key, version }, read) => ({ number: Number(key.slice(beginning.length)), version, state: readState(read()) }),
-      signal,
-    );
-  const then = [...(await readRecords(at)).values()].sort((a, b) => b.number - a.number);
-  const [newest] = then;
-  // Helm creates the Secret before its first change, and writes it again after its last. That shows without the keys
-  // too.
-  const isUnderway = newest?.state === undefined ? newest?.version === 1 : newest.state.startsWith('pending-');
-  // A change that only removes fields has no author.
-  if (author === undefined && !isUnderway) return undefined;
-  const kept = await readRecords(history.newest);
-  const [deployed, another] = then.filter(({ number, state }) => state === 'deployed' && kept.has(beginning + number));
-  const revision = isUnderway && another === undefined ? deployed?.number : undefined;
-  return { name, namespace, revision, isCertain: author !== undefined };
+): Promise<HelmWork | undefined> {
+  const writes: RecordWrite[] = [];
+  const kept = await mapKeysAt(
+    history,
+    history.newest,
+    (key) => key.includes(`/${namespace}${RECORD_MARK}${name}.v`),
+    (listed, read) => {
+      const key = parseObjectKey(prefix, listed.key);
+      const found = key && parseRecord(key);
+      if (found?.name !== name) return undefined;
+      const stored = decodeObject(read());
+      const record = stored.kind === 'object' ? stored.object : undefined;
+      const write = { ...listed, number: found.number, state: record && (record.metadata.labels?.['status'] ?? '') };
+      writes.push(write);
+      return { ...write, record };
+    },
+    signal,
+  );
+  const records = [...kept.values()].sort((a, b) => b.number - a.number);
+  const began = writes.reduce(
+    (last, { createRevision: created }) => (created <= at ? Math.max(last, created) : last),
+    0,
+  );
+  const own = writes.filter(({ createRevision }) => createRevision === began);
+  const [first] = own;
+  if (first === undefined) return { isUnderway: false, doubt: 'its record is missing' };
+  const { number } = first;
+  if (number === 1 || records.length === 0) return undefined;
+  const end = own.find((write) => !isPending(write));
+  const isUnderway = end === undefined || at < end.modRevision;
+  const doubt = (doubt: string) => ({ isUnderway, doubt });
+  const [newest, earlier] = records;
+  const previous = writes.findLast((write) => write.number === number - 1 && write.modRevision < began);
+  if (first.state === undefined)
+    return doubt("its records open only with --encryption-config and the API server's file");
+  if (began <= history.oldest) return doubt('the beginning of that is compacted');
+  if (first.state === 'pending-rollback') return doubt(`its revision ${number} is a rollback itself`);
+  if (first.state !== 'pending-upgrade') return doubt(`its revision ${number} is no upgrade`);
+  if (end === undefined) return doubt(`its revision ${number} is still pending`);
+  if (newest?.createRevision !== began || newest.state !== end.state) return doubt('Helm has changed it again since');
+  if (previous?.state !== 'deployed' || earlier?.number !== number - 1)
+    return doubt(`its revision ${number - 1} had failed, or is not known`);
+  const [old, next] = [earlier, newest].map(({ record }) => record && readManifest(record));
+  return old && next
+    ? { isUnderway, number, began, ended: end.modRevision, old, next }
+    : doubt('its records cannot be read');
 }
 
-/** Undefined if the Secret is encrypted. */
-function readState(value: Buffer): string | undefined {
-  const stored = decodeObject(value);
-  return stored.kind === 'object' ? (stored.object.metadata.labels?.['status'] ?? '') : undefined;
+function readManifest(record: KubernetesObject): Manifest | undefined {
+  try {
+    const data = String(fieldAt(record, 'data', 'release'));
+    const packed = Buffer.from(record.kind === 'Secret' ? atob(data) : data, 'base64');
+    const release = JSON.parse(gunzipSync(packed, { maxOutputLength: MAX_RECORD_BYTES }).toString());
+    const objects = [...parseYaml(Buffer.from(release.manifest ?? ''), Error)]
+      .flatMap((document) => (fieldAt(document, 'kind') === 'List' ? fieldAt(document, 'items') : document))
+      .filter((document): document is KubernetesObject => fieldAt(document, 'metadata', 'name') !== undefined);
+    return { objects, isServerSide: release.apply_method === 'ssa' };
+  } catch {
+    // Any client may have written it.
+    return undefined;
+  }
 }

@@ -2,10 +2,17 @@
  * Tells from the typed words alone which keys a question can be about. The history that would tell exactly is not read
  * yet.
  */
-import { crdResource, isLandmarkKey } from '../../../archives/kubernetes/object-keys.ts';
+import { crdResource, isLandmarkKey, usualPrefixes } from '../../../archives/kubernetes/object-keys.ts';
 import type { IsWanted } from '../../../archives/state/records-at.ts';
 import type { TypedSelection } from '../history-flags.ts';
-import { RELEASE_MARK } from './helm-release.ts';
+import { isRecordKey } from './helm-release.ts';
+
+/** Kubernetes writes and deletes these all day, and none of them comes back. */
+export const passingResources = [
+  ...['events', 'leases', 'masterleases', 'pods', 'services/endpoints', 'endpointslices'],
+  ...['ipaddresses', 'volumeattachments', 'minions'],
+];
+const passingBeginnings = usualPrefixes.flatMap((prefix) => passingResources.map((name) => `${prefix}${name}/`));
 
 export const toLatin1 = (text: string): string => Buffer.from(text).toString('latin1');
 
@@ -15,10 +22,13 @@ export function toNameFilter(typed: TypedSelection): IsWanted | undefined {
   return isSelected && ((key) => isSelected(key) || isLandmarkKey(key) || key.includes(crdResource));
 }
 
-/** The same, with Helm's releases for an undo. */
+/** The same, with what an undo reads: Helm's records, and for objects all that may be in their release. */
 export function toKeyFilter(typed: TypedSelection): IsWanted | undefined {
   const isNamed = toNameFilter(typed);
-  return isNamed && ((key) => isNamed(key) || key.includes(RELEASE_MARK));
+  if (typed.prefix || typed.words.some((word) => word.startsWith('/')))
+    return isNamed && ((key) => isNamed(key) || isRecordKey(key));
+  const isLasting = (key: string) => key.startsWith('/') && !passingBeginnings.some((start) => key.startsWith(start));
+  return isNamed && ((key) => isLasting(key) || isNamed(key));
 }
 
 function guessSelected({ words: typed, prefix, namespaces }: TypedSelection): IsWanted | undefined {

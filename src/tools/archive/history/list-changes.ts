@@ -3,6 +3,7 @@
  * `changes`.
  */
 
+import type { FoundKubernetes } from '../../../archives/kubernetes/find-object.ts';
 import {
   findEtcdPrefixes,
   isBelowPrefix,
@@ -18,6 +19,7 @@ import { type ChangedObject, type ChangeLayout, keyText, type ListedChange } fro
 import type { Bound, LogCommand } from '../history-flags.ts';
 import type { ChangeDiffs } from './change-diffs.ts';
 import { makeRenewalLookup, makeTimeLookup } from './change-times.ts';
+import { type HelmRelease, isRecordKey, parseRecord } from './helm-release.ts';
 import type { Dating } from './lease-times.ts';
 import { describeNoise, findNoise } from './namespace-noise.ts';
 import { type KeysToUndo, RevisionKeys } from './revision-keys.ts';
@@ -42,7 +44,7 @@ export interface Listing extends Dating {
   readonly signal: AbortSignal;
 }
 
-/** How to undo the last change that was listed. */
+/** How to undo the last change that was listed. Helm's records count only in a list that has nothing else. */
 export interface UndoAdvice {
   /** Why it may not bring back all. */
   readonly caveat?: string;
@@ -55,6 +57,10 @@ export interface UndoAdvice {
   readonly keys: KeysToUndo | undefined;
   /** If the key is that of an object of Kubernetes. */
   readonly object: ChangedObject | undefined;
+  /** Set if the user has selected objects. */
+  readonly kubernetes: FoundKubernetes | undefined;
+  /** The last write of one of Helm's records, in a list of objects or of that record. */
+  readonly lastRecord: (HelmRelease & { readonly at: number }) | undefined;
   /** Of the last change. */
   readonly lastRevision: number;
   /** Where the last deletion of that key before the change began. */
@@ -122,14 +128,13 @@ export async function listChanges(wanted: WantedChanges, listing: Listing): Prom
     const isFolded = noise && diff && version === 1;
     output.add({ ...change, time, diff: isFolded ? { ...diff, lines: [] } : diff }, key);
     together.note(change);
-    lastKey = key;
   });
   const last = output.end();
   if (hidden > 0) listing.tellHidden?.(describeNoise(hidden));
   if (last === undefined) return undefined;
-  const key = Buffer.from(lastKey, 'latin1');
-  // The last change in the span may be one that is only counted.
-  if (diffs?.quiet) {
+  const key = Buffer.from(last.key, 'latin1');
+  // The last change in the span may be one that is only counted, or one of Helm's records.
+  if (last.key !== lastKey) {
     deletions = new KeyDeletions(key, history.oldest);
     await read(deletions.note);
   }
@@ -137,11 +142,17 @@ export async function listChanges(wanted: WantedChanges, listing: Listing): Prom
   const deletion = deletions.all.find(({ began, ended = revision }) => began <= revision && revision <= ended);
   const earlier = deletions.all.findLast(({ ended = revision }) => ended < revision);
   const what = deletion ? 'deleted' : version === 1 ? 'created' : 'changed';
+  const kubernetes = listing.selected.of === 'objects' ? listing.selected.kubernetes : undefined;
+  const written = kubernetes || isRecordKey(last.key) ? output.lastRecord : undefined;
+  const record = written && findObject(Buffer.from(written.key, 'latin1'));
+  const release = record && parseRecord(record);
   return {
     ...adviseWayBack(history, keyText(key), revision, deletion),
     what,
     keys: together.select(wanted.prefix),
     object: findObject(key),
+    kubernetes,
+    lastRecord: release && { ...release, at: written.revision },
     lastRevision: revision,
     deletedAt: earlier?.began,
     isLastDeletion: earlier === deletions.all.at(-1),
@@ -165,11 +176,15 @@ const describeRecord = (
   time: undefined,
 });
 
+/** `key`: bytes as latin1. */
+type LastChange = Pick<ListedChange, 'revision' | 'version'> & { readonly key: string };
+
 class ListWriter {
   readonly #layout: ChangeLayout;
   readonly #write: (text: string) => void;
   #block = '';
-  #last: ListedChange | undefined;
+  #last: LastChange | undefined;
+  lastRecord: LastChange | undefined;
   #firstKey: string | undefined;
   readonly counts = { changeCount: 0, keyCount: 1, hasOnlyDeletions: true };
 
@@ -185,14 +200,15 @@ class ListWriter {
     this.counts.hasOnlyDeletions &&= change.what === 'delete';
     const { head, between = '' } = this.#layout;
     this.#block += (this.#last === undefined ? head : between) + this.#layout.line(change);
-    this.#last = change;
+    const last = { key, revision: change.revision, version: change.version };
+    if (isRecordKey(key) && change.what === 'put') this.lastRecord = last;
+    if (!isRecordKey(key) || this.#last === undefined || isRecordKey(this.#last.key)) this.#last = last;
     if (this.#block.length < blockLength) return;
     this.#write(this.#block);
     this.#block = '';
   }
 
-  /** Returns the last change. Its key is no longer valid. */
-  end(): ListedChange | undefined {
+  end(): LastChange | undefined {
     const rest = this.#block + ((this.#last === undefined ? this.#layout.empty : this.#layout.end) ?? '');
     if (rest !== '') this.#write(rest);
     return this.#last;

@@ -1,9 +1,11 @@
 /** The commands that undo the last change that `raftsman archive log` has listed, the gentlest first. */
 import { qualifyResource } from '../../../archives/kubernetes/object-keys.ts';
 import { formatKindAndName } from '../../put-back/name-list.ts';
+import type { ChangedObject } from '../change-lines.ts';
 import type { LogCommand } from '../history-flags.ts';
 import type { UndoAdvice } from './list-changes.ts';
-import { isMixed, planUndo, type Undoing } from './object-undo.ts';
+import { isMixed, type Undoing } from './object-undo.ts';
+import { planUndo } from './release-undo.ts';
 import { formatCommand, formatMembers, toFlags, toSourceWords } from './typed-command.ts';
 
 /** The last lines of the list. `key`: the archive that was read, if it is in a store. */
@@ -13,10 +15,17 @@ export async function adviseUndo(
   undoing: Pick<Undoing, 'history' | 'way' | 'change' | 'signal'>,
 ): Promise<string[]> {
   const { way } = undoing;
-  const named = ['raftsman', 'archive', 'get', ...toSourceWords(command, key), ...toSelectorWords(way)];
-  const formatGet = (flags: readonly string[]) => formatCommand([...named, ...flags]);
-  const undo = await planUndo({ ...undoing, formatGet, encryptionConfig: command.encryptionConfig });
-  if (undo) return [undo.words, ...(undo.command === undefined ? [] : [`  ${undo.command}`])];
+  const format = (verb: string, objects: readonly ChangedObject[], flags: readonly string[]) =>
+    formatCommand(['raftsman', 'archive', verb, ...toSourceWords(command, key), ...toObjectWords(objects), ...flags]);
+  const steps = await planUndo({
+    ...undoing,
+    formatGet: (object, flags) => format('get', [object], flags),
+    formatUndelete: (objects, { since, until }) =>
+      format('put-back', objects, toFlags({ at: since - 1, until, into: formatInto(command) })),
+    encryptionConfig: command.encryptionConfig,
+  });
+  if (steps.length > 0)
+    return steps.flatMap(({ words, commands = [] }) => [words, ...commands.map((line) => `  ${line}`)]);
   if (isMixed(way))
     return [
       'To undo a change, name its object and its namespace, and add --diff. For deleted objects, add --what delete.',
@@ -36,11 +45,10 @@ export function adviseCommands(
   way: UndoAdvice,
   revision: number,
 ): string[] {
-  const { source } = command;
   const { what, object } = way;
   const words = [...toSourceWords(command, key), ...toSelectorWords(way), ...toFlags({ at: revision })];
   const format = (verb: string, ...more: string[]) => formatCommand(['raftsman', 'archive', verb, ...words, ...more]);
-  const into = toFlags({ into: source.kind === 'members' ? formatMembers(source) : 'URL' });
+  const into = toFlags({ into: formatInto(command) });
   const mode = toFlags({ mode: object ? undefined : way.keys?.mode });
   const opening = toFlags({ 'encryption-config': command.encryptionConfig });
   const steps = {
@@ -56,11 +64,17 @@ function toSelectorWords({ keys, object, what }: UndoAdvice): string[] {
     const { prefix, names = ['KEY'] } = keys ?? {};
     return prefix === undefined ? names.map((name) => (name.startsWith('-') ? 'KEY' : name)) : toFlags({ prefix });
   }
-  const { kind, name, namespace, resource, etcdPrefix } = object;
-  const others = toFlags({ 'etcd-prefix': etcdPrefix });
-  if (resource === 'namespaces' && what === 'deleted') return [...toFlags({ in: name }), ...others];
-  return [formatKindAndName({ kind, name, crd: qualifyResource(object) }), ...toFlags({ in: namespace }), ...others];
+  const { name, resource, etcdPrefix } = object;
+  const isWhole = resource === 'namespaces' && what === 'deleted';
+  return isWhole ? toFlags({ in: name, 'etcd-prefix': etcdPrefix }) : toObjectWords([object]);
 }
+
+const toObjectWords = (objects: readonly ChangedObject[]): string[] => [
+  ...objects.map((object) => formatKindAndName({ ...object, crd: qualifyResource(object) })),
+  ...toFlags({ in: objects[0]?.namespace, 'etcd-prefix': objects[0]?.etcdPrefix }),
+];
+
+const formatInto = ({ source }: LogCommand): string => (source.kind === 'members' ? formatMembers(source) : 'URL');
 
 /** Members that run have no such way without an archive. */
 function formatWholeWay({ source }: LogCommand, key: string | undefined, revision: number): string | undefined {

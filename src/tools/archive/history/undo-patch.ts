@@ -31,7 +31,7 @@ interface Operation {
 }
 
 /** What the rest of the history tells of a changed object. */
-export interface Aftermath {
+interface Aftermath {
   /** The object at the newest revision, with its `resourceVersion`. */
   readonly newest?: KubernetesObject | undefined;
   /** No write has followed the change. */

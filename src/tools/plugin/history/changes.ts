@@ -12,11 +12,13 @@ import { decryptHistory } from '../../../archives/kubernetes/decrypted-history.t
 import { readEncryptionConfig } from '../../../archives/kubernetes/encryption-config.ts';
 import { quoteWord } from '../../../base/quote-word.ts';
 import { pluginCommand } from '../../../operator/health/cluster-state.ts';
+import type { ChangedObject } from '../../archive/change-lines.ts';
 import { expectKnownObjects } from '../../archive/history/absent.ts';
 import { ChangeDiffs, describeQuiet } from '../../archive/history/change-diffs.ts';
 import { toKeyFilter } from '../../archive/history/key-filter.ts';
 import { listChanges, spanOf, type UndoAdvice, type WantedChanges } from '../../archive/history/list-changes.ts';
-import { isMixed, planUndo, type Undoing } from '../../archive/history/object-undo.ts';
+import { isMixed, type Undoing } from '../../archive/history/object-undo.ts';
+import { planUndo } from '../../archive/history/release-undo.ts';
 import { HistorySelection } from '../../archive/history/selection.ts';
 import { formatCommand, toFlags } from '../../archive/history/typed-command.ts';
 import { parseDiffFlags, parseSelection } from '../../archive/history-flags.ts';
@@ -118,25 +120,26 @@ async function adviseObjectUndo(
   const { way } = undoing;
   const { object } = way;
   if (object === undefined) return false;
-  const format = (verb: string, words: readonly string[]) =>
-    pluginCommand(verb, { namespace, name }, `${formatObject(object)} ${formatCommand(words)}`) +
+  const format = (verb: string, objects: readonly ChangedObject[], words: readonly string[]) =>
+    pluginCommand(verb, { namespace, name }, `${formatObject(...objects)} ${formatCommand(words)}`) +
     formatHistoryFlags(flags);
-  const undo = await planUndo({
+  const steps = await planUndo({
     ...undoing,
-    formatGet: (words) => screen.formatCommand(format('get', words)),
+    formatGet: (wanted, words) => screen.formatCommand(format('get', [wanted], words)),
+    formatUndelete: (objects, span) => screen.formatCommand(format('undelete', objects, toFlags(span))),
     encryptionConfig: flags['encryption-config'],
     where: `, in the Kubernetes whose data ${name} holds`,
   });
-  if (undo?.command !== undefined) screen.tellForElsewhere(undo.words, undo.command);
-  else if (undo) screen.tell(undo.words);
-  else if (way.what === 'changed' && !flags['with-status'] && (way.keyCount > 1 || !flags.diff))
+  for (const { words, commands = [] } of steps) screen.tellForElsewhere(words, ...commands);
+  if (steps.length > 0) return true;
+  if (way.what === 'changed' && !flags['with-status'] && (way.keyCount > 1 || !flags.diff))
     // The same span, since the last write alone is often one of the status, which a diff only counts.
     screen.tell(
       'To see what has changed in the last of these objects, and how to undo that:',
-      format('changes', [...toFlags({ since: flags.since, until: flags.until }), '--diff']),
+      format('changes', [object], [...toFlags({ since: flags.since, until: flags.until }), '--diff']),
     );
   // Nothing can be put back into a cluster that is gone. It needs a restore.
-  if (!cluster) return undo !== undefined;
+  if (!cluster) return false;
   if (isMixed(way))
     screen.tell(
       'To list deleted objects, and bring them back:',

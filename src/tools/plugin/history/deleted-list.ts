@@ -12,18 +12,15 @@ import { DAY_MS } from '../../../base/time-units.ts';
 import { pluginCommand } from '../../../operator/health/cluster-state.ts';
 import { timeText } from '../../archive/change-lines.ts';
 import { type DeletedObject, listDeletedObjects } from '../../archive/history/deleted-objects.ts';
+import { passingResources } from '../../archive/history/key-filter.ts';
 import { formatCommand, toFlags } from '../../archive/history/typed-command.ts';
 import { UsageError } from '../flags/flag.ts';
 import { formatHistoryFlags } from '../flags/plugin-flags.ts';
 import { formatTable } from '../screen.ts';
 import { Failure, type Session } from '../session.ts';
 import { explainUndated } from './member-history.ts';
-import { formatUndelete } from './object-words.ts';
+import { formatObject, formatUndelete } from './object-words.ts';
 import { adviseArchiving, openWholeHistory } from './whole-history.ts';
-
-/** Kubernetes deletes these all day, and none of them comes back. */
-const PASSING =
-  /^(events|leases|masterleases|pods|services\/endpoints|endpointslices|ipaddresses|volumeattachments|minions)$/;
 
 export async function listDeleted(session: Session, name: string): Promise<void> {
   const { screen, flags, signal } = session;
@@ -51,6 +48,11 @@ export async function listDeleted(session: Session, name: string): Promise<void>
     await opened.close();
   }
   const listed = chooseListed(all, namespace !== undefined);
+  // An undelete leaves an object that exists as it is. The list of its changes ends with its way back.
+  const formatWayBack = (object: DeletedObject) =>
+    object.isBack
+      ? pluginCommand('changes', ref, `${formatObject({ ...object, etcdPrefix })} --since ${object.began} --diff`)
+      : formatUndelete(ref, { ...object, etcdPrefix });
   const rows = listed.map((object) => ({
     time: timeText(object.time),
     revision: object.began,
@@ -58,7 +60,7 @@ export async function listDeleted(session: Session, name: string): Promise<void>
     namespace: object.namespace,
     name: object.name,
     state: object.ended === undefined ? 'Terminating' : object.isBack ? 'exists again' : 'deleted',
-    command: screen.formatCommand(formatUndelete(ref, { ...object, etcdPrefix }) + ofHistory),
+    command: screen.formatCommand(formatWayBack(object) + ofHistory),
   }));
   if (output) return screen.data(rows, output);
   const cells = rows.map((row) => [
@@ -80,7 +82,7 @@ export async function listDeleted(session: Session, name: string): Promise<void>
   else screen.print([head, ...lines.flatMap((line, at) => [line, `  ${screen.toned('cyan', rows[at]!.command)}`])]);
   explainUndated(session, opened, listed.at(-1)?.began ?? 0);
   const { oldest } = opened.history;
-  const commands = findBursts(listed.filter(({ began }) => began > oldest)).map(
+  const commands = findBursts(listed.filter(({ began, isBack }) => began > oldest && !isBack)).map(
     (burst) =>
       pluginCommand('undelete', ref, formatCommand(toFlags({ in: namespace, ...burst, 'etcd-prefix': etcdPrefix }))) +
       ofHistory,
@@ -124,7 +126,7 @@ function chooseListed(all: readonly DeletedObject[], isInside: boolean): Deleted
   return all.filter(
     (object) =>
       !object.ownerUids.some((uid) => (byUid.get(uid)?.began ?? Number.POSITIVE_INFINITY) <= object.began) &&
-      !PASSING.test(object.resource) &&
+      !passingResources.includes(object.resource) &&
       !openShiftTokens.includes(object.resource) &&
       !object.name.startsWith(COLLECTOR_PROBE) &&
       !wentWith(object, definitions.get(crdKeyOf(object)?.name ?? '')) &&

@@ -7,13 +7,16 @@ import { plain } from '../screen.ts';
 
 type Located = ObjectKey & { readonly etcdPrefix?: string | undefined };
 
-/** `deployment/web --in shop`. A custom resource has its group, since its kind alone may mean another one. */
-export function formatObject({ resource, name, namespace, etcdPrefix }: Located): string {
-  const kind = matchesKind('crd', { resource })
-    ? 'crd'
-    : (qualifyResource({ resource }) ?? kindOfKey({ resource }).toLowerCase());
+/**
+ * `deployment/web --in shop`, for objects of one namespace. A custom resource has its group, since its kind alone may
+ * mean another one.
+ */
+export function formatObject(...objects: readonly Located[]): string {
+  const { namespace, etcdPrefix } = objects[0]!;
+  const formatKind = (key: ObjectKey) =>
+    matchesKind('crd', key) ? 'crd' : (qualifyResource(key) ?? kindOfKey(key).toLowerCase());
   const words = [
-    `${kind}/${name}`,
+    ...objects.map((object) => `${formatKind(object)}/${object.name}`),
     ...(namespace === undefined ? [] : ['--in', namespace]),
     ...(etcdPrefix === undefined ? [] : ['--etcd-prefix', etcdPrefix]),
   ];

@@ -30,7 +30,7 @@ import { until } from '../../../setup/until.ts';
 export type AnyObject = any;
 
 const providers = [{ aescbc: { keys: [{ name: 'one', secret: Buffer.alloc(32, 1).toString('base64') }] } }];
-const encryption = {
+export const encryption = {
   apiVersion: 'apiserver.config.k8s.io/v1',
   kind: 'EncryptionConfiguration',
   resources: [{ resources: ['secrets', 'podtemplates'], providers }],
