@@ -20,7 +20,7 @@ const leftOutReasons = {
   Expired: 'The Job had finished, and its time to live has run out. Kubernetes would delete it again at once.',
   Generated: 'Kubernetes makes these again. The old ones belong to pods that are gone.',
   PodWithoutOwner: 'No controller makes this pod again. Create it from the output of `raftsman archive get --clean`.',
-  DescribesPresent: 'The object describes the state of the cluster at that moment, which has changed since.',
+  DescribesPresent: 'Such objects are not restored: they only record what ran or happened then.',
   WasTerminating: 'The deletion of the object had already begun at that moment. Name an earlier one to get it.',
   WouldActAgain:
     'This work of Raftsman had not ended at that moment. It would run again, with its old acknowledgement.',

@@ -71,4 +71,5 @@ test('a preview of objects names one of each kind first, each namespace once, an
     'namespace/shop; in mail: secret/key; in shop: configmap/a, configmap/b, deployment/web and 1 more',
     'in shop: pod/debug',
   ]);
+  expect(rows).toContainEqual(['left out', expect.stringContaining('Event 1. Such objects are not restored: ')]);
 });

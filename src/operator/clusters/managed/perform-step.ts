@@ -518,7 +518,7 @@ function stepEvent(step: ClusterStep): EventInput | undefined {
       return note(
         'ReplacingMember',
         'ReplaceMember',
-        `${step.pod} is replaced: ${step.why ?? 'it does not run what spec says'}`,
+        `restarting ${step.pod}${step.why ? `: ${step.why}` : ' to apply new settings'}. Its disk stays`,
       );
     case 'addMember':
       // Each newcomer has an event of its own: it may be added together with the promotion of another member, and be

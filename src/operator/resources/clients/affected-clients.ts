@@ -43,5 +43,4 @@ export function adviseRestart(names: string, when: 'now' | 'afterwards' = 'now')
 }
 
 /** For a put-back. kube-apiserver watches its keys, and so sees undeleted objects by itself. */
-export const mayAffectCaches = ({ spec }: RaftRestore, names: string): boolean =>
-  spec.target.keys !== undefined || names !== '';
+export const mayAffectCaches = ({ spec }: RaftRestore): boolean => spec.target.keys !== undefined;

@@ -102,7 +102,7 @@ export function describeCaches(
   { affectedClients = '' }: PutBack,
   when: 'now' | 'afterwards',
 ): string[] {
-  return mayAffectCaches(restore, affectedClients) ? [adviseRestart(affectedClients, when)] : [];
+  return mayAffectCaches(restore) ? [adviseRestart(affectedClients, when)] : [];
 }
 
 /** For how long an undo is possible. */

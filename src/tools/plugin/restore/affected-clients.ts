@@ -1,17 +1,18 @@
 /** Tells which applications a restore may affect. */
 import type { AnyCluster } from '../../../api/cluster.ts';
 import type { RaftRestore } from '../../../api/restore.ts';
-import { runRow } from '../../../operator/health/rows.ts';
+import { outcomeOf, runRow } from '../../../operator/health/rows.ts';
 import {
   adviseRestart,
   CACHES_NEED_RESTART,
+  mayAffectCaches,
   nameClients,
 } from '../../../operator/resources/clients/affected-clients.ts';
 import type { Fact } from '../consent.ts';
 import type { Session } from '../session.ts';
 
 /** Only a put-back says which RaftClients it affects. Otherwise all of them are named. */
-export const nameAffected = (cluster: AnyCluster | undefined, run?: RaftRestore): string =>
+const nameAffected = (cluster: AnyCluster | undefined, run?: RaftRestore): string =>
   run?.status?.putBack?.affectedClients ?? nameClients(cluster?.status?.clients);
 
 /** For a preview. */
@@ -32,5 +33,8 @@ export function tellAffected(
   cluster: AnyCluster | undefined,
   run?: RaftRestore,
 ): void {
-  screen.tell(`${adviseRestart(nameAffected(cluster, run))}.`);
+  if (!run || mayAffectCaches(run)) screen.tell(`${adviseRestart(nameAffected(cluster, run))}.`);
+  // A failure or a warning may ask for a restart.
+  else if (outcomeOf(run) === 'Succeeded' && !run.status?.putBack?.warnings?.length)
+    screen.tell('No restart is needed. Controllers now create any missing pods.');
 }

@@ -27,7 +27,7 @@ import { expectRights, explainLeftOver } from '../rights.ts';
 import { awaitedValue, follow, report } from '../runs.ts';
 import { explained } from '../screen.ts';
 import { Failure, type Session } from '../session.ts';
-import { describeAffected, hasAdvice, nameAffected, tellAffected } from './affected-clients.ts';
+import { describeAffected, hasAdvice, tellAffected } from './affected-clients.ts';
 import { readHint, readNames } from './put-back-log.ts';
 import {
   formatDirectPutBack,
@@ -117,25 +117,40 @@ export async function finishPutBack(session: Session, planned: Live<RaftRestore>
   let run = planned;
   let before: NameList | undefined;
   const cluster = await session.findCluster(targetName(run));
-  const mayAffect = () => mayAffectCaches(run, nameAffected(cluster, run));
   const older = run.status?.putBack?.olderSnapshot;
   // `--yes` is no consent to other data than the user has asked for. With `--resume`, the user names this very plan.
   let caveat =
     older && session.flags.resume === undefined ? 'These are older data than you have asked for.' : undefined;
   for (; outcomeOf(run) === 'Running'; caveat = 'The plan has changed since you agreed.') {
-    before = await tellPlan(session, run, offer.data, mayAffect() ? describeAffected(cluster, run) : [], before);
+    before = await tellPlan(
+      session,
+      run,
+      offer.data,
+      mayAffectCaches(run) ? describeAffected(cluster, run) : [],
+      before,
+    );
     run = await passOnConsent(session, run, caveat);
     if (session.flags['no-wait']) return reportAccepted(session, run);
     run = await followPutBack(session, run);
   }
-  await reportEnd(session, run, () => mayAffect() && tellAffected(session, cluster, run));
+  await reportEnd(session, run, () => tellAffected(session, cluster, run));
 }
 
 /** `--resume`: goes on with a RaftRestore that a manifest or an interrupted command has created. */
 export async function resumePutBack(session: Session, cluster: string, words: readonly string[]): Promise<void> {
   const { flags, client, signal } = session;
   const selecting = ['in', 'since', 'until', 'at', 'etcd-prefix', 'prefix', 'key', 'mode'] as const;
-  const others = ['store', 'from-namespace', 'cluster-id', 'into', 'size', 'engine', 'name', 'dry-run'] as const;
+  const others = [
+    'store',
+    'from-namespace',
+    'cluster-id',
+    'into',
+    'size',
+    'replicas',
+    'engine',
+    'name',
+    'dry-run',
+  ] as const;
   const extra = [
     ...words,
     ...[...selecting, ...others].flatMap((flag) => (flags[flag] === undefined ? [] : `--${flag}`)),

@@ -91,6 +91,19 @@ describe('a step, based on the members’ present answers,', () => {
     expect(await perform({ kind: 'removeMember', member: 'c-2', id: '2a' })).toHaveProperty('waitsFor');
   });
 
+  test.each([
+    [undefined, 'restarting c-0 to apply new settings. Its disk stays'],
+    ['its volume is read-only', 'restarting c-0: its volume is read-only. Its disk stays'],
+  ])('the event of a restart does not read as the loss of a member: %s', async (why, note) => {
+    const noted: string[] = [];
+    const deps = world();
+    deps.events.record = (_, event) => void noted.push(event.note);
+    const { uid } = pods[0]!.metadata;
+    const single = clusterOf('c', { replicas: 1 }, formedStatus);
+    await performStep(deps, single, { kind: 'replaceMember', pod: 'c-0', uid, mayLead: true, why }, signal);
+    expect([done, noted]).toEqual([['delete c-0'], [note]]);
+  });
+
   const add = { kind: 'addMember', member: 'c-3', peerUrl: 'http://c-3:2380' } as const;
   test('a member is added as a learner, once, and its waiting pod is restarted', async () => {
     expect(await perform(add)).toBe('done');

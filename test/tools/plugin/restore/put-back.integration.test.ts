@@ -184,6 +184,20 @@ test.concurrent('it shows the preview, asks again for a changed plan, and ends w
 });
 
 test.concurrent.each([
+  ['calm', [], true],
+  ['warned', [{ reason: 'RestartNeeded', count: 1 }], false],
+])('an undelete advises no restart of the API server that is a RaftClient: %s', async (name, warnings, needsNone) => {
+  const command = begin(`undelete demo namespace/shop --yes --name ${name}`);
+  const affectedClients = 'shop/apiserver';
+  await ask(name, 'one', { affectedClients, warnings });
+  await accepted(name, 'one');
+  await here.setStatus(kinds.restore, name, { ...ended(true, 'done'), putBack: { written } });
+  const { told } = await command.ended;
+  expect(told).not.toMatch(/need a restart|shop\/apiserver/);
+  expect(told.includes('No restart is needed. Controllers now create any missing pods.')).toBe(needsNone);
+});
+
+test.concurrent.each([
   ['refused', 'n'],
   ['no-terminal', undefined],
 ])('without consent, the restore is removed: %s', async (name, answer) => {
