@@ -404,7 +404,7 @@ export interface ClusterDetails extends ClusterRow {
    */
   readonly keyCount?: {
     readonly keys: number;
-    readonly changes: readonly { readonly time: string; readonly keys: number }[];
+    readonly changes: readonly { readonly time: string; readonly keys: number; readonly revision: number }[];
   };
   /** When the last restore was, and which data it gave. */
   readonly restored?: string;

@@ -47,7 +47,7 @@ import { findingsAt, isAbout, MAX_SNAPSHOTS, type ShownFinding } from '../health
 import { lacksKey } from '../resources/backups/restorable.ts';
 import { wantsUsers } from '../resources/clients/users-state.ts';
 import { findAdvice } from '../resources/conditions/advice.ts';
-import type { CountedKeys } from '../resources/key-drops/key-counts.ts';
+import type { CountedKeys, KeyCount } from '../resources/key-drops/key-counts.ts';
 import { listOddMembers } from '../resources/members/odd-members.ts';
 import { clusterNames, schemeOf } from '../resources/names.ts';
 import { holdsData } from '../resources/replacement/kept-aside.ts';
@@ -192,11 +192,11 @@ export function clusterDetails(cluster: AnyCluster, around: Surroundings, now: n
 
 /** Only a step of a tenth of the keys is worth its own two points in a curve. */
 function showCount({ counts }: CountedKeys): ClusterDetails['keyCount'] {
-  const show = (time: number, keys: number) => ({ time: timestamp(new Date(time)), keys });
+  const show = (time: number, { keys, revision }: KeyCount) => ({ time: timestamp(new Date(time)), keys, revision });
   const changes = counts.slice(1).flatMap((count, at) => {
-    const { time, keys } = counts[at]!;
-    const isLarge = Math.abs(count.keys - keys) * 10 > Math.max(count.keys, keys);
-    return isLarge ? [show(time, keys), show(count.countedTime, count.keys)] : [];
+    const before = counts[at]!;
+    const isLarge = Math.abs(count.keys - before.keys) * 10 > Math.max(count.keys, before.keys);
+    return isLarge ? [show(before.time, before), show(count.countedTime, count)] : [];
   });
   return { keys: counts.at(-1)!.keys, changes };
 }

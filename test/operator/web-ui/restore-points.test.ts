@@ -42,7 +42,12 @@ test('a pointer anywhere chooses only what can be restored', () => {
     chosen.add(point.snapshot ?? point.time / 1000);
   }
   expect([...chosen]).toEqual([10, 'good', 11, 12, 13, 60, 61]);
-  expect(points.has({ time: 30_000, snapshot: 'outvoted' })).toBe(false);
+  expect(points.find({ time: 30_000, snapshot: 'outvoted' })).toBeUndefined();
+});
+
+test('a snapshot has its own time, whatever an address says', () => {
+  expect(points.find({ time: Number.NaN, snapshot: 'good' })).toEqual({ time: 10_000, snapshot: 'good' });
+  expect(points.find({ time: Number.NaN })).toBeUndefined();
 });
 
 test.each([

@@ -1,6 +1,6 @@
 /**
  * What is known of the number of keys over time: from snapshots, from the drops that policies have dated, and from the
- * count now.
+ * operator's counts.
  */
 import type { ClusterDetails, DropRow } from '../../health/shown.ts';
 
@@ -28,19 +28,22 @@ interface Curve {
   readonly falls: readonly Fall[];
   /** That of the first notice. */
   readonly reported: Fall | undefined;
+  /** The newest one of a like size after that. A policy misses it if no snapshot has the keys' return. */
+  readonly repeated: Fall | undefined;
 }
 
 export function traceKeys(past: Past, now: number): Curve {
   const { snapshots, drops = [], keyDrops: [notice] = [], keyCount } = past;
   // An outvoted snapshot has data that the cluster never served.
-  let counts: Count[] = snapshots
+  const taken = snapshots
     .flatMap(({ time, keys, archive }) => (keys === undefined || archive === 'Outvoted' ? [] : { time, keys }))
     .reverse();
-  const exact = new Set<Count>();
+  let counts: Count[] = [...listFittingCounts(past), ...taken].sort((a, b) => Date.parse(a.time) - Date.parse(b.time));
+  const dated = new Map<Count, Fall>();
   for (const drop of drops) {
     const step = toStep(drop, past);
     if (step === undefined) continue;
-    if (step.isExact) exact.add(step.before);
+    dated.set(step.before, step);
     const earlier = counts.filter(({ time }) => time <= step.before.time);
     counts = [
       ...earlier,
@@ -49,15 +52,21 @@ export function traceKeys(past: Past, now: number): Curve {
       ...counts.slice(earlier.length).filter(({ time }) => time >= drop.time),
     ];
   }
-  if (keyCount) counts.push(...traceUntilNow(keyCount, counts.at(-1), now));
+  if (keyCount) counts.push({ time: `${new Date(now).toISOString().slice(0, 19)}Z`, keys: keyCount.keys });
   const falls = counts
     .slice(1)
-    .map((after, at): Fall => ({ before: counts[at]!, after, isExact: exact.has(counts[at]!) }))
-    .filter(({ before, after, isExact }) => isExact || after.keys < before.keys * (1 - FALL_SHARE))
+    .map((after, at): Fall => ({ before: counts[at]!, after, isExact: dated.get(counts[at]!)?.isExact === true }))
+    .filter(({ before, after }) => dated.has(before) || after.keys < before.keys * (1 - FALL_SHARE))
     .reverse();
   const reported = notice && findLargest(falls, findTime(past, notice.snapshotName), notice.time);
-  return { counts, falls: reported ? [reported, ...falls.filter((fall) => fall !== reported)] : falls, reported };
+  if (reported === undefined) return { counts, falls, reported, repeated: undefined };
+  const repeated = falls
+    .slice(0, falls.indexOf(reported))
+    .find((fall) => fall.before.time >= notice!.time && 2 * countLost(fall) >= countLost(reported));
+  return { counts, falls: [reported, ...falls.filter((fall) => fall !== reported)], reported, repeated };
 }
+
+const countLost = ({ before, after }: Fall) => before.keys - after.keys;
 
 const findTime = ({ snapshots }: Past, snapshot: string) => snapshots.find(({ name }) => name === snapshot)?.time;
 
@@ -75,15 +84,21 @@ function toStep({ snapshotName, time, began, keysAfter }: DropRow, past: Past): 
   };
 }
 
-function traceUntilNow(keyCount: NonNullable<Past['keyCount']>, last: Count | undefined, now: number): Count[] {
-  const present = { time: `${new Date(now).toISOString().slice(0, 19)}Z`, keys: keyCount.keys };
-  return [...keyCount.changes.filter(({ time }) => time > (last?.time ?? '')), present];
+/**
+ * A snapshot has the time of its end, so a count from while it ran would come before older data. And within a dated
+ * drop, the policy knows better.
+ */
+function listFittingCounts({ keyCount, snapshots, drops = [] }: Past): Count[] {
+  return (keyCount?.changes ?? []).filter(
+    ({ time, revision }) =>
+      !snapshots.some((taken) => time <= taken.time && revision > (taken.revision ?? revision)) &&
+      !drops.some((drop) => drop.began && time <= drop.time && revision >= drop.began.revision),
+  );
 }
 
 /** The policy compares only its own snapshots, so users' snapshots may lie between its two. */
 function findLargest(falls: readonly Fall[], from: string | undefined, until: string): Fall | undefined {
-  const size = ({ before, after }: Fall) => before.keys - after.keys;
   return falls
     .filter(({ before, after }) => from !== undefined && before.time >= from && after.time <= until)
-    .sort((a, b) => size(b) - size(a))[0];
+    .sort((a, b) => countLost(b) - countLost(a))[0];
 }

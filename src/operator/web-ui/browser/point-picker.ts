@@ -4,7 +4,7 @@ import { MINUTE_MS } from '../../../base/time-units.ts';
 import type { ClusterDetails } from '../../health/shown.ts';
 import { formatUtc, fromNow } from '../../health/time-words.ts';
 import { remark, restoreCommands, type Shown, snapshotRemarks } from './parts.ts';
-import { type Point, RestorePoints } from './restore-points.ts';
+import { type Point, RestorePoints, warnOfDrop } from './restore-points.ts';
 import type { Scale } from './time-axis.ts';
 
 /** It outlasts the updates of a cluster's view. */
@@ -49,7 +49,7 @@ export function pointPicker(cluster: ClusterDetails, choice: Choice, scale: Scal
   const first = points.marks[0];
   const last = points.marks.at(-1);
   if (!first || !last) return { track: (drawing) => drawing, result: nothing };
-  const chosen = choice.point && points.has(choice.point) ? choice.point : undefined;
+  const chosen = choice.point && points.find(choice.point);
   const choose = (event: Event, point: Point | undefined) => {
     if (point === undefined) return;
     event.preventDefault();
@@ -82,23 +82,9 @@ export function pointPicker(cluster: ClusterDetails, choice: Choice, scale: Scal
   };
 }
 
-/** Undefined for a point that has the lost keys with their last values, and if none are lost. */
-function warnOfDrop({ keyDrops: [drop] = [], snapshots }: ClusterDetails, point: Point): string | undefined {
-  if (drop === undefined) return undefined;
-  const held = snapshots.find(({ name }) => name === drop.snapshotName);
-  const { time = held?.time ?? '', endTime = drop.time } = drop.began ?? {};
-  const cure = drop.listsChanges
-    ? ' The first command of this notice finds their last values, and keeps later writes.'
-    : '';
-  if (point.snapshot !== undefined && point.time <= Date.parse(held?.time ?? time))
-    return `This snapshot lacks all writes between it and the deletion: newer keys stay lost, and changed keys get older values.${cure}`;
-  if (point.time < Date.parse(time)) return undefined;
-  return `At this point, the keys ${point.time < Date.parse(endTime) ? 'may be' : 'are'} gone already.${cure}`;
-}
-
 function commandsFor(cluster: ClusterDetails, point: Point, now: number): Shown {
   const { snapshots, momentCommands = {} } = cluster;
-  const warning = warnOfDrop(cluster, point);
+  const warning = warnOfDrop(cluster, point, now);
   const snapshot = snapshots.find((row) => row.name === point.snapshot);
   const fillIn = (command: string) => command.replace('TIME', formatTime(point));
   const { restoreCommand, putBackCommands } = momentCommands;

@@ -1,11 +1,16 @@
 /** The points that a reader can choose on the timeline: snapshots that restore, and seconds of archived changes. */
 import type { ClusterDetails } from '../../health/shown.ts';
+import { type Past, traceKeys } from './key-curve.ts';
 
 export interface Point {
   /** In milliseconds. */
   readonly time: number;
   readonly snapshot?: string | undefined;
 }
+
+/** Its parameters in the page's address. */
+export const toParameters = ({ time, snapshot }: Point) =>
+  new URLSearchParams({ at: `${time}`, ...(snapshot && { snapshot }) });
 
 const compare = (a: Point, b: Point) => a.time - b.time || (a.snapshot ?? '').localeCompare(b.snapshot ?? '');
 
@@ -23,9 +28,10 @@ export class RestorePoints {
     ].sort(compare);
   }
 
-  has({ time, snapshot }: Point): boolean {
-    if (snapshot !== undefined) return this.marks.some((mark) => mark.snapshot === snapshot);
-    return this.#spans.some(([from, until]) => from <= time && time <= until);
+  /** Undefined if it cannot be restored. A snapshot has its own time, whatever an address says. */
+  find({ time, snapshot }: Point): Point | undefined {
+    if (snapshot !== undefined) return this.marks.find((mark) => mark.snapshot === snapshot);
+    return this.#spans.some(([from, until]) => from <= time && time <= until) ? { time } : undefined;
   }
 
   /** `distance`: from the pointer, in radii of a snapshot's dot. A snapshot under the pointer wins. */
@@ -46,6 +52,33 @@ export class RestorePoints {
   }
 
   #marksAnd(time: number): Point[] {
-    return [...this.marks, ...(this.has({ time }) ? [{ time }] : [])];
+    return [...this.marks, ...(this.find({ time }) ? [{ time }] : [])];
   }
+}
+
+/**
+ * Undefined if no keys are lost. Otherwise no point is safe: even the last whole second before a deletion may lack a
+ * write.
+ */
+export function warnOfDrop(past: Past, point: Point, now: number): string | undefined {
+  const [drop] = past.keyDrops ?? [];
+  if (drop === undefined) return undefined;
+  const cure = drop.listsChanges
+    ? ' The first command of this notice finds their last values, and keeps later writes.'
+    : '';
+  const held = past.snapshots.find(({ name }) => name === drop.snapshotName);
+  const { counts, repeated } = traceKeys(past, now);
+  const count = counts.findLast(({ time }) => Date.parse(time) <= point.time);
+  const isBack =
+    repeated && count && count.time >= drop.time && 2 * count.keys > repeated.before.keys + repeated.after.keys;
+  const { time = held?.time ?? '', endTime = drop.time } = isBack
+    ? { time: repeated.before.time, endTime: repeated.after.time }
+    : (drop.began ?? {});
+  const loss = `between it and the deletion: newer keys stay lost, and changed keys get older values.${cure}`;
+  const isBefore = point.time < Date.parse(time);
+  if (point.snapshot !== undefined && (isBefore || point.snapshot === held?.name))
+    return `This snapshot lacks all writes ${loss}`;
+  if (isBefore) return `This point lacks any writes ${loss}`;
+  if (point.time >= Date.parse(endTime)) return `At this point, the keys are gone already.${cure}`;
+  return `At this point, the keys may be gone already, or have older values.${cure}`;
 }
