@@ -1,34 +1,77 @@
-/** What people are shown of a cluster that is gone, while its backups exist. */
+/** What the web UI and the plugin say of a cluster that is gone, while its disks or backups exist. */
 import { isProduct } from '../../api/external.ts';
+import type { RaftSnapshotPolicy } from '../../api/policy.ts';
 import type { RaftSnapshot } from '../../api/snapshot.ts';
+import type { RaftSnapshotStore } from '../../api/store.ts';
+import type { PersistentVolumeClaim } from '../../kube/kinds.ts';
+import type { Live } from '../../kube/objects.ts';
+import { chooseChanges } from '../health/changes-row.ts';
+import { findLastMoment } from '../health/changes-words.ts';
 import { pluginCommand } from '../health/cluster-state.ts';
-import { type Run, runRow, snapshotRows } from '../health/rows.ts';
+import { snapshotRows } from '../health/rows.ts';
 import { MAX_SNAPSHOTS, type Named } from '../health/shown.ts';
+import { formatUtc } from '../health/time-words.ts';
+import { CLUSTER } from '../resources/labels.ts';
+import { DISK, ordinalOf } from '../resources/names.ts';
 import type { DeletedCluster } from './web-ui-answers.ts';
 
-/** Undefined if it has no snapshot. `restores`: those with it as their target. */
-export function describeDeletedCluster(
-  named: Named,
-  snapshots: readonly RaftSnapshot[],
-  restores: readonly Run[],
-  now: number,
-): DeletedCluster | undefined {
+/** The objects that name the cluster, and the stores of its namespace. */
+interface Remains {
+  readonly disks: readonly Live<PersistentVolumeClaim>[];
+  readonly snapshots: readonly RaftSnapshot[];
+  readonly policies: readonly RaftSnapshotPolicy[];
+  /** Undefined if the reader may not list them. */
+  readonly stores: readonly RaftSnapshotStore[] | undefined;
+}
+
+/** Whether it is the disk of a member, and outlasts its cluster. One with an owner is about to be deleted too. */
+export const isKeptDisk = ({ metadata }: Live<PersistentVolumeClaim>): boolean =>
+  metadata.deletionTimestamp === undefined &&
+  !metadata.ownerReferences?.length &&
+  ordinalOf(metadata.labels?.[CLUSTER] ?? '', metadata.name, `${DISK}-`) !== undefined;
+
+/** Undefined if it has left nothing. */
+export function describeDeletedCluster(named: Named, remains: Remains, now: number): DeletedCluster | undefined {
+  const { disks, snapshots, policies, stores } = remains;
   const rows = snapshotRows(snapshots);
-  if (rows.length === 0) return undefined;
+  const hasDisks = disks.some(isKeptDisk);
+  if (rows.length === 0 && !hasDisks) return undefined;
   const product = snapshots.map(({ status }) => status?.engine).find(isProduct);
-  const formatRestore = (source: string) =>
-    product ? undefined : pluginCommand('restore', named, `${source} --size 10Gi`);
-  const store = rows.find(({ restoresFrom }) => restoresFrom.length > 0)?.restoresFrom[0];
+  const exists = (store: string) => stores?.some(({ metadata }) => metadata.name === store) ?? true;
+  const changes = chooseChanges(policies, now);
+  const last = changes && findLastMoment(changes);
+  // A newer snapshot in another store lacks the changes that were archived after it.
+  const places = [...(last ? [changes.store] : []), ...rows.flatMap(({ restoresFrom }) => restoresFrom)];
+  const store = places.find(exists);
+  // No backup has the size of the volumes, or the number of members.
+  const formatRestore = (source: string) => pluginCommand('restore', named, `${source} --size SIZE --replicas MEMBERS`);
+
+  function findCure(): DeletedCluster['cure'] {
+    if (hasDisks)
+      return { words: 'Its disks still exist. Apply its RaftCluster again, and it starts with their data.' };
+    if (product)
+      return {
+        words: `Start the servers of ${product} again, and apply their RaftCluster. Then you can restore them.`,
+      };
+    if (places.length === 0) return { words: 'None of its snapshots can be restored now.' };
+    if (store === undefined)
+      return { words: `Its backups are in RaftSnapshotStore ${places[0]}, which is gone too. Apply that again first.` };
+    const when = last && store === changes.store ? ` (${formatUtc(last)} or later)` : '';
+    return {
+      words: `The command below creates it again with its last archived moment${when}, which can be newer than its snapshots. Fill in the old size of its volumes and its number of members. If tls.mode was not Managed, add --dry-run, put your tls into that manifest, and apply it. Afterwards, apply your RaftCluster, unless it had spec.external.`,
+      command: formatRestore(`last moment --store ${store}`),
+    };
+  }
+
+  const cure = findCure();
   return {
     ...named,
     isDeleted: true,
-    product,
-    restoreCommand: store && formatRestore(`last moment --store ${store}`),
+    cure,
     snapshots: rows.slice(0, MAX_SNAPSHOTS).map((row) => ({
       ...row,
-      restoreCommand: row.restoresFrom.length === 0 ? undefined : formatRestore(`snapshot ${row.name}`),
+      restoreCommand: cure.command && row.restoresFrom.some(exists) ? formatRestore(`snapshot ${row.name}`) : undefined,
     })),
     snapshotCount: rows.length,
-    runs: restores.map((restore) => runRow(restore, now)).filter(({ outcome }) => outcome === 'Running'),
   };
 }

@@ -31,6 +31,8 @@ export interface Clusters extends Listed<ClusterRow> {
   readonly counts: Readonly<Record<Group, number>>;
   /** Restores and recoveries that have not ended. */
   readonly runs: readonly RunRow[];
+  /** Those that have left disks or backups. */
+  readonly deleted: Listed<Named>;
 }
 
 export interface Backups {
@@ -48,12 +50,12 @@ export interface Hit extends Named {
   readonly health?: Pick<ClusterRow, 'state' | 'summary'>;
 }
 
-export interface DeletedCluster extends Named, Pick<ClusterDetails, 'snapshots' | 'snapshotCount' | 'runs'> {
+export interface DeletedCluster extends Named, Pick<ClusterDetails, 'snapshots' | 'snapshotCount'> {
   readonly isDeleted: true;
-  /** Vault, Nomad or Consul, whose servers Raftsman cannot create. */
-  readonly product?: string | undefined;
-  /** It creates the cluster again, with the newest data. Absent if no archive restores. */
-  readonly restoreCommand?: string | undefined;
+  /** The next step towards its data. A command is only given if it would run now. */
+  readonly cure: { readonly words: string; readonly command?: string };
+  /** The restores that are to create it again. */
+  readonly runs?: readonly RunRow[];
 }
 
 /** The values of a cluster from this time until that of the next sample. A value is absent while it is unknown. */
@@ -76,6 +78,8 @@ export interface SampleHistory {
 
 interface EventRow {
   readonly name: string;
+  /** The kind and the name of its object. */
+  readonly about: string;
   readonly time: string;
   readonly isWarning: boolean;
   readonly reason: string;
@@ -85,6 +89,8 @@ interface EventRow {
 export interface Events {
   /** The newest first. Absent: the reader may not list events. */
   readonly rows?: readonly EventRow[];
+  /** In place of `rows`: the other objects whose events belong to the cluster, for the plugin to list them. */
+  readonly related?: readonly string[];
 }
 
 /** The body of every answer with another status than 200. */

@@ -1,10 +1,10 @@
 /** The lists of the page, out of the operator's caches. They have only what one reader may see. */
 
 import { findCondition } from '../../api/conditions.ts';
-import { raftCluster } from '../../api/kinds.ts';
+import { raftCluster, raftSnapshotStore } from '../../api/kinds.ts';
 import { locationOf } from '../../api/store.ts';
 import { othersTurn } from '../../kube/event-loop.ts';
-import { type Key, type KubeObject, keyBeside, keyOf, type Live } from '../../kube/objects.ts';
+import { type Key, type KubeObject, keyBeside, keyOf, type Live, type ResourceType } from '../../kube/objects.ts';
 import { chooseChanges } from '../health/changes-row.ts';
 import { byUrgency, namedAs } from '../health/cluster-state.ts';
 import { nameWithKind } from '../health/related.ts';
@@ -19,13 +19,14 @@ import {
   type Named,
   type RunRow,
 } from '../health/shown.ts';
+import { isSound } from '../resources/backups/restorable.ts';
 import { allClusters, anyCluster, type Views } from '../resources/dependencies.ts';
-import { FLEET, isLasting } from '../resources/labels.ts';
+import { CLUSTER, FLEET, isLasting } from '../resources/labels.ts';
 import type { Archived } from '../resources/stores/archived-changes.ts';
 import type { Latest } from '../runtime/latest.ts';
 import { clusterDetails, type Surroundings, toListedCluster } from '../screens/cluster-details.ts';
-import { describeDeletedCluster } from '../screens/deleted-cluster.ts';
-import { eventRows, selectEvents } from '../screens/event-rows.ts';
+import { describeDeletedCluster, isKeptDisk } from '../screens/deleted-cluster.ts';
+import { eventRows, OUR_EVENTS } from '../screens/event-rows.ts';
 import type { Backups, Clusters, DeletedCluster, Events, Hit, Listed } from '../screens/web-ui-answers.ts';
 import type { Reader } from './readers.ts';
 
@@ -91,6 +92,7 @@ export class Lists {
         .map((run) => this.#runRow(run))
         .sort(troubledFirst)
         .slice(0, 20),
+      deleted: this.#listed(await this.#deleted()),
     };
   }
 
@@ -99,9 +101,13 @@ export class Lists {
     named: Named,
     measured: Pick<Surroundings, 'answers' | 'archived' | 'counted'>,
   ): Promise<ClusterDetails | undefined> {
-    const views = this.#views;
-    const cluster = anyCluster(views, keyOf(named));
+    const cluster = anyCluster(this.#views, keyOf(named));
     if (cluster === undefined || !(await this.#reader.mayList(raftCluster, named.namespace))) return undefined;
+    return clusterDetails(cluster, { ...(await this.#findAround(named)), ...measured }, this.#now);
+  }
+
+  async #findAround(named: Named) {
+    const views = this.#views;
     const of = <T extends KubeObject>(view: Latest<T>, index?: string) => this.#ofCluster(named, view, index);
     const [snapshots, restores, recoveries, compactions, policies, compactionPolicies, fleets, stores] =
       await Promise.all([
@@ -115,20 +121,40 @@ export class Lists {
         of(views.stores),
       ]);
     const runs = [...recoveries, ...restores, ...compactions, ...snapshots];
-    return clusterDetails(
-      cluster,
-      { runs, policies: [...policies, ...compactionPolicies, ...fleets], stores, ...measured },
-      this.#now,
-    );
+    return { runs, policies: [...policies, ...compactionPolicies, ...fleets], stores };
   }
 
-  /** Undefined if it exists, or the reader may see no backup of it. */
+  /** Undefined if it exists, or the reader may see nothing that it has left. */
   async deletedCluster(named: Named): Promise<DeletedCluster | undefined> {
     const views = this.#views;
     if (anyCluster(views, keyOf(named)) || !(await this.#reader.mayList(raftCluster, named.namespace)))
       return undefined;
-    const snapshots = await this.#ofCluster(named, views.snapshots, 'cluster');
-    return describeDeletedCluster(named, snapshots, await this.#ofCluster(named, views.restores, 'target'), this.#now);
+    const [snapshots, policies, restores, stores] = await Promise.all([
+      this.#ofCluster(named, views.snapshots, 'cluster'),
+      this.#ofCluster(named, views.policies, 'cluster'),
+      this.#ofCluster(named, views.restores, 'target'),
+      this.#ofCluster(named, views.stores),
+    ]);
+    const disks = views.disks.byIndex('cluster', keyOf(named));
+    const known = this.forbidden.has(raftSnapshotStore.kind) ? undefined : stores;
+    const deleted = describeDeletedCluster(named, { disks, snapshots, policies, stores: known }, this.#now);
+    const runs = restores.filter((run) => outcomeOf(run) === 'Running').map((run) => runRow(run, this.#now));
+    return deleted && { ...deleted, runs };
+  }
+
+  /** Like the state of its members, the existence of a cluster's disks needs only the right to list clusters. */
+  async #deleted(): Promise<Named[]> {
+    const views = this.#views;
+    const left = new Map<Key, Named>();
+    const note = (object: KubeObject, name = '') => {
+      const key = keyBeside(object, name);
+      if (!anyCluster(views, key)) left.set(key, { ...namedAs(object), name });
+    };
+    for (const snapshot of await this.#seen(views.snapshots))
+      if (isSound(snapshot)) note(snapshot, snapshot.spec.clusterName);
+    for (const disk of await this.#selectSeen(views.disks.list(), raftCluster))
+      if (isKeptDisk(disk)) note(disk, disk.metadata.labels?.[CLUSTER]);
+    return [...left.values()].sort(byName);
   }
 
   /** Without `index`: all in the cluster's namespace. */
@@ -146,8 +172,12 @@ export class Lists {
       : cache.list().filter(({ metadata }) => metadata.namespace === named.namespace);
   }
 
-  async events({ namespace, name }: Named): Promise<Events> {
-    return eventRows(await this.#reader.listEvents(namespace, selectEvents(name)));
+  async events(named: Named): Promise<Events> {
+    const { runs, policies } = await this.#findAround(named);
+    const own = [...runs, ...policies.filter(({ spec }) => 'clusterName' in spec && spec.clusterName === named.name)];
+    const related = own.map(({ kind, metadata }) => `${kind} ${metadata.name}`);
+    const found = await this.#reader.listEvents(named.namespace, OUR_EVENTS);
+    return found ? eventRows(found, named.name, related) : { related };
   }
 
   async backups(): Promise<Backups> {
@@ -175,7 +205,7 @@ export class Lists {
     return this.#listed(rows.sort((a, b) => hasEnded(a) - hasEnded(b) || Date.parse(b.time) - Date.parse(a.time)));
   }
 
-  /** Objects in whose kind, name, labels, place, health or conditions all the words occur. */
+  /** Objects in whose kind, name, labels, place, health or conditions all the words occur. Exact names lead. */
   async search(text: string): Promise<Listed<Hit>> {
     const views = this.#views;
     const words = text.toLowerCase().split(/\s+/).filter(Boolean);
@@ -190,8 +220,10 @@ export class Lists {
       ...(await this.#seen(views.snapshots)),
       ...(await this.#seen(views.compactions)),
     ];
+    const matches = (searched: string) => words.every((word) => searched.includes(word));
+    const deleted = await this.#deleted();
+    const withPage = new Set([...allClusters(views), ...deleted].map((cluster) => keyOf(cluster)));
     const rows: Hit[] = [];
-    let total = 0;
     for (const object of found) {
       await othersTurn();
       const { kind, metadata, status } = object;
@@ -210,9 +242,9 @@ export class Lists {
       ]
         .join('\n')
         .toLowerCase();
-      if (!words.every((word) => searched.includes(word)) || ++total > this.#limit) continue;
+      if (!matches(searched)) continue;
       const condition = findCondition(status?.conditions, 'Complete') ?? findCondition(status?.conditions, 'Ready');
-      const hasPage = kind === 'RaftSnapshot' || anyCluster(views, keyBeside(object, owner ?? '')) !== undefined;
+      const hasPage = kind === 'RaftSnapshot' || withPage.has(keyBeside(object, owner ?? ''));
       rows.push({
         ...namedAs(object),
         kind,
@@ -221,7 +253,11 @@ export class Lists {
         health,
       });
     }
-    return { rows, total };
+    for (const named of deleted)
+      if (matches(`deleted raftcluster ${keyOf(named)}`))
+        rows.push({ ...named, kind: raftCluster.kind, cluster: named.name, says: 'deleted' });
+    const rank = (hit: Hit) => (words.includes(hit.name) ? 0 : 2) + (hit.kind === raftCluster.kind ? 0 : 1);
+    return this.#listed(rows.sort((a, b) => rank(a) - rank(b)));
 
     function ownerOf(object: (typeof found)[number]): string | undefined {
       if (object.kind === 'RaftCluster') return object.metadata.name;
@@ -242,16 +278,22 @@ export class Lists {
     return [...(await this.#seen(this.#views.recoveries)), ...(await this.#seen(this.#views.restores))];
   }
 
+  #seen<T extends KubeObject>({ cache }: Latest<T>): Promise<readonly Live<T>[]> {
+    return this.#selectSeen(cache.list(), cache.type);
+  }
+
   /** Most readers have rights in few namespaces. So other kinds are only asked for where they may list clusters. */
-  async #seen<T extends KubeObject>({ cache }: Latest<T>): Promise<readonly Live<T>[]> {
-    const all = cache.list().filter(isLasting);
+  async #selectSeen<T extends KubeObject>(objects: readonly T[], type: ResourceType): Promise<readonly T[]> {
+    const all = objects.filter(isLasting);
     // Also where the kind has no objects: `forbidden` must not tell whether it has any.
     const wanted = namespacesOf([...all, ...allClusters(this.#views)]);
     const visible = await this.#reader.among(raftCluster, wanted);
-    const allowed = await this.#reader.among(cache.type, visible);
+    const allowed = await this.#reader.among(type, visible);
     const isLeftOut = (namespace: string) => visible.has(namespace) && !allowed.has(namespace);
     const searched = this.#namespace === '' ? [...namespacesOf(allClusters(this.#views))] : [this.#namespace];
-    if (searched.some(isLeftOut)) this.forbidden.add(cache.type.kind);
+    if (searched.some(isLeftOut)) this.forbidden.add(type.kind);
+    if ((this.#namespace !== '' || visible.size === 0) && !(await this.#reader.mayList(raftCluster, this.#namespace)))
+      this.forbidden.add(raftCluster.kind);
     const seen = all.filter(({ metadata }) => allowed.has(metadata.namespace ?? ''));
     for (const namespace of namespacesOf(seen)) this.namespaces.add(namespace);
     return seen.filter(({ metadata }) => this.#namespace === '' || metadata.namespace === this.#namespace);

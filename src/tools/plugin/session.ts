@@ -1,7 +1,7 @@
 /** One command's connection to Kubernetes, and what every command looks up there. */
 
 import type { AnyCluster } from '../../api/cluster.ts';
-import { raftCluster, raftSnapshot } from '../../api/kinds.ts';
+import { raftCluster, raftSnapshot, raftSnapshotPolicy, raftSnapshotStore } from '../../api/kinds.ts';
 import { systemClock } from '../../base/clock.ts';
 import { type ApiTransport, createTransport } from '../../kube/api-transport.ts';
 import { createClient } from '../../kube/client.ts';
@@ -13,7 +13,7 @@ import type { KubeObject, Live, ResourceType } from '../../kube/objects.ts';
 import type { Named } from '../../operator/health/shown.ts';
 import { CLUSTER } from '../../operator/resources/labels.ts';
 import { notFound } from '../../operator/resources/words/not-found.ts';
-import { counted } from '../../operator/resources/words/units.ts';
+import { describeDeletedCluster } from '../../operator/screens/deleted-cluster.ts';
 import { parseRequestTimeout, pickOverrides } from './flags/connection-flags.ts';
 import type { PluginCommand, PluginFlags } from './flags/plugin-flags.ts';
 import type { Screen } from './screen.ts';
@@ -92,15 +92,20 @@ export class Session {
     const found = await this.findCluster(name);
     if (found) return found;
     const absent = notFound('RaftCluster', this.ref(name), await this.visible(anyCluster));
-    const [snapshots, claims] = await Promise.all([
+    const [snapshots, policies, stores, disks] = await Promise.all([
       this.visible(raftSnapshot),
+      this.visible(raftSnapshotPolicy),
+      this.visible(raftSnapshotStore),
       this.visible(persistentVolumeClaims, { labelSelector: `${CLUSTER}=${name}` }),
     ]);
-    const saved = snapshots.filter(({ spec }) => spec.clusterName === name);
-    if (saved.length + claims.length > 0)
-      throw new Failure(
-        `${absent}. It has left ${counted(claims.length, 'disk')} and ${counted(saved.length, 'snapshot')}. To get it back, apply it again`,
-      );
+    const remains = {
+      disks,
+      snapshots: snapshots.filter(({ spec }) => spec.clusterName === name),
+      policies: policies.filter(({ spec }) => spec.clusterName === name),
+      stores: this.hidden.has(raftSnapshotStore.plural) ? undefined : stores,
+    };
+    const { cure } = describeDeletedCluster(this.ref(name), remains, this.now) ?? {};
+    if (cure) throw new Failure(`${absent}. ${cure.words}`, ...(cure.command ? [cure.command] : []));
     throw new Failure(`${absent}. "kubectl raftsman status -A" lists all namespaces`);
   }
 

@@ -187,6 +187,9 @@ test('a missing right is no missing backup, no placeholder is copied, and a dele
       await narrow.page.getByText(`You may not list ${kind}`).waitFor();
       expect(await narrow.page.locator('main').textContent())!.not.toContain('There is no');
     }
+    await narrow.page.evaluate("location.hash = '#/backups?namespace=other'");
+    await narrow.page.getByText('You may not list RaftClusters in this namespace').first().waitFor();
+    expect(await narrow.page.locator('main').textContent())!.not.toContain('There is no');
 
     const tab = await open(`clusters?namespace=${on.namespace}`);
     const { page } = tab;
@@ -215,15 +218,29 @@ test('a missing right is no missing backup, no placeholder is copied, and a dele
       return (await page.locator('main').textContent())!.includes(`(revision ${header!.revision})`);
     });
     await on.client.delete(kinds.cluster, { namespace: on.namespace, name: 'c' });
-    await page.getByRole('heading', { name: 'This cluster is gone' }).waitFor();
+    await page.getByText('Apply its RaftCluster again').waitFor();
+    expect(await page.locator('.command').count()).toBe(0);
+    await createCluster(on, 'c', { engine: { type: 'Embedded' }, storage: { size: '1Gi' } });
+    expect(await readValues(on)).toEqual(values);
+
+    await on.client.delete(kinds.cluster, { namespace: on.namespace, name: 'c' });
     await on.client.delete(persistentVolumeClaims, { namespace: on.namespace, name: 'data-c-0' });
+    await page.getByRole('link', { name: 'Clusters', exact: true }).click();
+    await page.getByRole('table', { name: 'Deleted clusters' }).getByRole('link').click();
+    await page.getByText(/its last archived moment \(.* UTC or later\)/).waitFor();
+    const notice = page.locator('.notice');
+    const run = (line: string) => launchWith(server.kubeconfig, line.split(' '), {}).ended;
+    const { stderr: told } = await run(`status c -n ${on.namespace}`);
+    expect(told).toContain(await notice.locator('code').textContent());
+    await notice.getByRole('textbox', { name: 'SIZE' }).fill('1Gi');
+    await notice.getByRole('textbox', { name: 'MEMBERS' }).fill('1');
     await photograph(tab, 'deleted');
     expect(await tab.inaccessible()).toEqual([]);
-    const line = await copy(tab, '.notice > .command');
-    const { stdout, code, stderr } = await launchWith(server.kubeconfig, `${line} --yes`.split(' '), {}).ended;
+    const { stdout, code, stderr } = await run(`${await copy(tab, '.notice > .command')} --yes`);
     expect([code, code && stdout + stderr]).toEqual([0, 0]);
     await page.locator('.tabs').waitFor();
     expect([Object.keys(values).length, await readRestored(on)]).toEqual([371, 371]);
+    expect((await on.get(kinds.cluster, 'c'))?.spec).toMatchObject({ replicas: 1, storage: { size: '1Gi' } });
   }));
 
 /** The restore has checked the values against the archive. Its cluster has TLS, as a new one has by default. */

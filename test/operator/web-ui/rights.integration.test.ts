@@ -1,7 +1,9 @@
 /** Who sees what through the page's HTTP API. A real API server decides on tokens and rights. */
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { apiVersion } from '../../../src/api/meta.ts';
+import { events, persistentVolumeClaims } from '../../../src/kube/kinds.ts';
 import type { Named } from '../../../src/operator/health/shown.ts';
-import { VERIFIED_SNAPSHOT } from '../../../src/operator/resources/labels.ts';
+import { podLabels, VERIFIED_SNAPSHOT } from '../../../src/operator/resources/labels.ts';
 import { TOKEN_HEADER } from '../../../src/operator/screens/web-ui-answers.ts';
 import { kinds, type Plane, plane } from '../resources/plane.ts';
 import { type Served, servePage } from './served.ts';
@@ -218,6 +220,17 @@ describe.each(lists)('the list %s', (path, all, ofClusters) => {
   });
 });
 
+test.each<[string, keyof typeof readers, boolean]>([
+  ['backups?namespace=BILLING', 'shop', true],
+  ['backups?namespace=absent', 'shop', true],
+  ['backups', 'nobody', true],
+  ['restores', 'allButClusters', true],
+  ['backups?namespace=SHOP', 'shop', false],
+  ['backups', 'shop', false],
+])('%s tells the reader %s whether a right is missing: %s', async (path, reader, isMissing) => {
+  expect(JSON.parse((await ask(path, readers[reader])).text).forbidden).toEqual(isMissing ? ['RaftCluster'] : []);
+});
+
 describe('one cluster', () => {
   test.each(ofOneCluster)('%s answers alike for one that is hidden and one that does not exist', async (route) => {
     const { status, text } = await ask(`${route}/SHOP/absent`, readers.shop);
@@ -281,4 +294,82 @@ test('a right that is given or taken away counts after a minute, however often t
   await page.clock.advance(1);
   expect((await clustersOf(reader)).sort()).toEqual(after);
   expect((await ask('history/SHOP/shop-cluster', reader)).status).toBe(404);
+});
+
+describe('beside a cluster whose name begins alike', () => {
+  let place: Place;
+  let served: Served;
+  let reader: Account;
+  const read = async (path: string, { token } = reader) =>
+    JSON.parse((await get(`api/${path}`, { [TOKEN_HEADER]: token }, served)).text).data;
+
+  beforeAll(async () => {
+    place = await Place.in(server, 'page-deleted');
+    reader = await place.account('reader');
+    const saved = { clusterName: 'payments', storeName: 'gone' };
+    const complete = { completionTime: LONG_AGO, conditions: [condition('Complete', 'True', 'Done')] };
+    const claim = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
+    await Promise.all([
+      place.allow(reader, { resources: ['*'] }),
+      place.put(kinds.cluster, 'payments-ledger', small),
+      place.put(kinds.cluster, 'ledger-old', small).then(() => place.put(kinds.cluster, 'old', small)),
+      place.put(kinds.policy, 'payments', { ...saved, schedule: '@daily' }),
+      place.put(kinds.snapshot, 'saved', saved, complete),
+      place.put(kinds.snapshot, 'misspelt', { ...saved, clusterName: 'never' }),
+      place.put(persistentVolumeClaims, 'data-pruned-0', claim, undefined, { labels: podLabels('pruned', 'member') }),
+    ]);
+    served = await servePage(server.connection, [place.namespace]);
+    await served.fill();
+  });
+
+  afterAll(() => served?.stop());
+
+  test('a search has the exact name first', async () => {
+    expect((await read('search?for=old')).rows.map(({ name }: Named) => name)).toEqual(['old', 'ledger-old']);
+  });
+
+  test('a deleted cluster is the first hit, and its policy leads to it too', async () => {
+    expect((await read('search?for=payments')).rows.slice(0, 3)).toMatchObject([
+      { kind: 'RaftCluster', name: 'payments', says: 'deleted' },
+      { kind: 'RaftSnapshotPolicy', cluster: 'payments' },
+      { name: 'payments-ledger' },
+    ]);
+  });
+
+  test('the list of clusters has the deleted ones, but only for a reader of their namespace', async () => {
+    expect((await read('clusters')).deleted).toEqual({ rows: [place.ref('payments'), place.ref('pruned')], total: 2 });
+    expect((await read('clusters', readers.shop)).deleted).toEqual({ rows: [], total: 0 });
+    expect(await read(`cluster/${place.namespace}/pruned`, readers.shop)).toBeUndefined();
+  });
+
+  test('the page of each says what to apply first', async () => {
+    const readCure = async (name: string) => (await read(`cluster/${place.namespace}/${name}`)).cure;
+    expect(await readCure('pruned')).toEqual({ words: expect.stringContaining('Apply its RaftCluster again') });
+    expect(await readCure('payments')).toEqual({ words: expect.stringContaining('RaftSnapshotStore gone') });
+  });
+});
+
+test('the events of a cluster include those of its policies and runs, and none of another cluster', async () => {
+  const reader = await shop.account('of-events');
+  await shop.allow(reader, { resources: ['*'] });
+  await shop.allow(reader, { resources: ['events'], group: 'events.k8s.io' });
+  const own = [
+    'RaftCluster shop-cluster',
+    'RaftRestore shop-restore',
+    'RaftSnapshot shop-snapshot',
+    'RaftSnapshotPolicy shop-policy',
+  ];
+  for (const [kind, name] of [...own, 'RaftCluster shop-external'].map((about) => about.split(' ')))
+    await shop.create(events, name!, {
+      regarding: { apiVersion, kind, ...shop.ref(name!) },
+      eventTime: '2026-11-22T02:14:00.000000Z',
+      type: 'Normal',
+      reason: 'Done',
+      action: 'Do',
+      reportingController: 'raftsman.dev/test',
+      reportingInstance: 'test',
+    });
+  const { rows } = await dataOf('events/SHOP/shop-cluster', reader);
+  expect(rows.map(({ about }: { about: string }) => about).sort()).toEqual(own);
+  expect(await dataOf('events/SHOP/shop-cluster', readers.clustersOnly)).toEqual({ related: [] });
 });

@@ -202,6 +202,42 @@ test('a screen reader gets what only the drawing shows', async () => {
   expect(await tab.page.locator('main').textContent()).not.toContain('From before a restore');
 });
 
+test('an address with a wrong time shows its snapshot, and the choice outlasts a change of the tab', async () => {
+  await open(pasts.one, { part: 'snapshots?at=abc&snapshot=at-3' });
+  const readChoice = () => tab.page.getByRole('slider').getAttribute('aria-valuetext');
+  expect(await readChoice()).toBe('snapshot at-3 of 2026-11-22 14:17:00 UTC');
+  await tab.turnTo('Policies');
+  await tab.turnTo('Snapshots');
+  expect(await readChoice()).toBe('snapshot at-3 of 2026-11-22 14:17:00 UTC');
+});
+
+test('a blank prefix is not copied, and a prefix does not follow the reader to another cluster', async () => {
+  await open(pasts.one);
+  const { page } = tab;
+  const field = page.locator('.chosen').getByRole('textbox', { name: 'PREFIX' });
+  await page.getByRole('slider').press('End');
+  await field.fill('  ');
+  await page.locator('.chosen').getByRole('button').first().click();
+  expect(await page.evaluate('document.activeElement.placeholder')).toBe('PREFIX');
+  await field.fill('/shop/');
+  await page.evaluate("location.hash = '#/cluster/default/other/snapshots'");
+  await field.waitFor({ state: 'detached' });
+  await page.getByRole('slider').press('End');
+  expect(await field.inputValue()).toBe('');
+});
+
+test('a moment before a deletion has a warning, and the notice tells of a second deletion', async () => {
+  const began = { revision: 9, time: ago(30), endTime: ago(30), keys: 523, isExact: true };
+  const keyDrops = [{ snapshotName: 'at-45', time: ago(29), keysBefore: 400, keysAfter: 23, revision: 5, began }];
+  const runs = [taken(45, 400), taken(29, 23), taken(25, 522), taken(20, 21)];
+  const policy = { ...archiving, status: { ...archiving.status, keyDrops, missingKeys: 1 } };
+  await open(runs, { part: `overview?at=${Date.parse(ago(31))}`, policy });
+  expect(await texts('[role=alert]')).toEqual([expect.stringContaining('changed keys get older values')]);
+  expect(await texts('.notice strong')).toEqual([
+    expect.stringMatching(/fell again. It had 522 keys at 2026-11-22 13:55:00 UTC, and only 21 at/),
+  ]);
+});
+
 test('the axis of a week has dates, and clock times for the last day', async () => {
   await open(pasts.days);
   expect(await texts('.timeline text.time')).toEqual(expect.arrayContaining(['Nov 21', 'Nov 22', '12:00']));

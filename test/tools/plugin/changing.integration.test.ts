@@ -108,6 +108,8 @@ test.each<[string, string, (typeof Failure | typeof UsageError)?]>([
   ['restore orders good --into copy --engine raft', '--engine is "raft": use Embedded or Etcd', UsageError],
   ['restore orders good --into copy --size 10GB', '--size is "10GB": use a size such as 10Gi', UsageError],
   ['restore orders good --into copy --size 10', 'at least 16Mi', UsageError],
+  ['restore gone snapshot left --size 1Gi --replicas MEMBERS', '--replicas is "MEMBERS": use a number', UsageError],
+  ['restore orders good --replicas 1', 'are for a new cluster: add --into', UsageError],
   ['restore orders good --into Copy', '--into is "Copy"', UsageError],
   ['restore orders goof', 'Did you mean the RaftSnapshot "good"?', UsageError],
   ['restore vault newest backup --into copy --size 1Gi', 'cannot create a cluster of Vault'],
@@ -281,6 +283,7 @@ describe('restore', () => {
       'copy',
       { engine: { type: 'Embedded' }, storage: { size: '2Gi' } },
     ],
+    ['orders snapshot good --into copy --replicas 1', 'copy', { replicas: 1 }],
     ['carts snapshot good --into copy --engine etcd', 'copy', { engine: { type: 'Etcd' } }],
     ['gone snapshot left --size 1Gi', 'gone', { engine: { type: 'Etcd' }, storage: { size: '1Gi' } }],
   ])('%s makes a cluster like the old one, as far as nothing else is said', async (words, name, spec) => {

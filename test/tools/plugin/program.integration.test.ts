@@ -84,11 +84,13 @@ describe('the program', () => {
     });
   });
 
-  test('names what a deleted cluster has left', async () => {
+  test('says to apply a deleted cluster again if it has left a disk', async () => {
     const claim = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
     await here.put(persistentVolumeClaims, 'data-pruned-0', claim, undefined, { labels: { [CLUSTER]: 'pruned' } });
     for (const name of ['a', 'b']) await here.put(kinds.snapshot, name, { clusterName: 'pruned', storeName: 's' });
-    expect((await plugin('status pruned -n HERE')).stderr).toMatch(/1 disk and 2 snapshots.*apply it again/s);
+    expect((await plugin('status pruned -n HERE')).stderr).toMatch(
+      /disks\s+still\s+exist.\s+Apply\s+its\s+RaftCluster\s+again/,
+    );
   });
 
   test("tells a wrong token from a missing right, and takes the namespace of the kubeconfig's context", async () => {

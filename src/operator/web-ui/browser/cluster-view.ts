@@ -58,6 +58,7 @@ import {
   when,
 } from './parts.ts';
 import type { Choice } from './point-picker.ts';
+import { toParameters } from './restore-points.ts';
 import { snapshotTables } from './snapshot-tables.ts';
 import { timeline } from './timeline.ts';
 
@@ -87,8 +88,9 @@ export function clusterView(cluster: ClusterDetails, tab: string | undefined, be
     'Overview',
     overviewTab,
   ];
+  const query = beside.choice.point ? `?${toParameters(beside.choice.point)}` : '';
   const link = (title: string) =>
-    html`<a href="#/cluster/${namespace}/${name}/${title.toLowerCase()}" aria-current=${title === current ? 'page' : nothing}>${title}</a>`;
+    html`<a href="#/cluster/${namespace}/${name}/${title.toLowerCase()}${query}" aria-current=${title === current ? 'page' : nothing}>${title}</a>`;
   const others = listOtherRuns(cluster);
   const runs = others.filter(({ problem }) => problem === undefined);
   const wrong = [
@@ -124,16 +126,11 @@ export function clusterView(cluster: ClusterDetails, tab: string | undefined, be
 }
 
 export function deletedClusterView(cluster: DeletedCluster, now: number): Shown {
-  const { name, namespace, product, restoreCommand, runs } = cluster;
-  const cure = product
-    ? html`<p>Start the servers of ${product} again, and create a RaftCluster with <code>spec.external</code> for them. Then this page has the commands that restore them.</p>`
-    : restoreCommand
-      ? html`<p>This creates a cluster that the operator runs, with the newest data of the backups. Set <code>--size</code> to that of the old volumes. Then apply your RaftCluster, unless it had <code>spec.external</code>.</p>${command(restoreCommand)}<p><code>tls.mode</code> cannot change later. If it was not <code>Managed</code>, add <code>--dry-run</code>, put your <code>tls</code> into that manifest, and apply it.</p>`
-      : html`<p>None of its snapshots can be restored now. The list below says why.</p>`;
+  const { name, namespace, cure, runs = [], snapshots } = cluster;
   return html`<div class="title"><h1 tabindex="-1">${name}</h1><span class="faint">in ${namespace}</span>${badge('Hibernated', 'Deleted')}</div>
-    ${section('This cluster is gone, and its backups exist', html`<article class="notice warn">${cure}</article>`)}
+    ${section('This cluster is gone', html`<article class="notice warn">${stepView(cure)}</article>`)}
     ${runs.length === 0 ? nothing : section('Going on', html`${runs.map((run) => runCard(run, now))}`)}
-    ${section('Snapshots', snapshotTables(cluster, now))}`;
+    ${snapshots.length === 0 ? nothing : section('Snapshots', snapshotTables(cluster, now))}`;
 }
 
 function overviewTab(cluster: ClusterDetails, { history, forbidden, now }: Beside): Shown {
@@ -213,15 +210,17 @@ function notice({ title, message, command: line, steps = [] }: ShownFinding): Sh
  * stand among the safe commands.
  */
 function keyDropNotice(cluster: ClusterDetails, { choice, now }: Beside): Shown {
-  const { reported } = traceKeys(cluster, now);
+  const { reported, repeated } = traceKeys(cluster, now);
   const cards = cluster.keyDrops?.map(({ message, snapshotName, hold, missingKeys, steps, acceptCommand }, at) => {
     // A notice beside the picture takes the picture's figures.
     const fall = at === 0 && reported && describeFall(reported);
+    const again = at === 0 && repeated && `The number of keys rose, and fell again. ${describeFall(repeated)}`;
+    const news = again || (fall && missingKeys && capitalize(describeMissing(missingKeys)));
     const words = fall
       ? `${fall}. The policy's last snapshot before that is ${snapshotName}. ${hold}`
       : capitalize(message);
     return html`<article class="notice warn"><p>${formatTimes(words)}.</p>
-      ${fall && missingKeys ? html`<p><strong>${capitalize(describeMissing(missingKeys))}.</strong></p>` : nothing}
+      ${news ? html`<p><strong>${news}.</strong></p>` : nothing}
       ${steps.filter((step) => step.command !== acceptCommand).map(stepView)}
       ${at === 0 ? timeline(cluster, choice, now) : nothing}
       <details><summary>If the deletion was intended</summary>
@@ -275,7 +274,7 @@ function eventTable({ name, namespace }: ClusterDetails, { rows }: Events, now: 
       title: 'Event',
       is: 'prose',
       cell: (row) =>
-        html`${row.isWarning ? badge('Warning', row.reason) : row.reason}${remark(formatTimes(row.message))}`,
+        html`${row.isWarning ? badge('Warning', row.reason) : row.reason} <span class="faint">${row.about}</span>${remark(formatTimes(row.message))}`,
     },
   ]);
 }

@@ -17,6 +17,9 @@ const PLACEHOLDER = /((?<=[ =])[A-Z]{2,}(?:[/_][A-Z]+)*(?= |$)|(?<=")[A-Z]+_KEY(
 const values = new Map<string, string>();
 let contextFlag = '';
 
+/** A prefix or a size of one cluster is wrong for the next. */
+export const forgetValues = (): void => values.clear();
+
 /** A command that is copied from the page must reach the Kubernetes cluster that the page shows. */
 export function setContext(context: string | undefined): void {
   contextFlag = formatContextFlag(context);
@@ -51,5 +54,5 @@ function drawField(placeholder: string): TemplateResult {
     values.set(placeholder, (target as HTMLInputElement).value);
     dispatchEvent(new Event(FILLED));
   };
-  return html`<input required size="12" spellcheck="false" autocapitalize="off" aria-label=${placeholder} placeholder=${placeholder} .value=${live(values.get(placeholder) ?? '')} @input=${fill} />`;
+  return html`<input required pattern=".*\\S.*" size="12" spellcheck="false" autocapitalize="off" aria-label=${placeholder} placeholder=${placeholder} .value=${live(values.get(placeholder) ?? '')} @input=${fill} />`;
 }

@@ -55,14 +55,26 @@ function heading(title: string, { namespace, namespaces, address }: Frame): Show
   </div>`;
 }
 
+/** A reader sees nothing of a namespace without the right to list its clusters. */
+function tellIfEmpty({ total }: Listed<unknown>, { forbidden, namespace }: Frame, words?: string): Shown {
+  if (total > 0) return nothing;
+  if (!forbidden.includes('RaftCluster')) return words ? empty(words) : nothing;
+  const where = namespace ? 'this namespace' : 'all namespaces';
+  return empty(`You may not list RaftClusters in ${where}, so this list may be incomplete.`);
+}
+
 const groupBadge = (group: Group) => (group === 'KeysGone' ? badge('Warning', 'Keys gone') : stateBadge(group));
 
 export function clustersView(clusters: Clusters, only: string | null, frame: Frame): Shown {
   const { more, address, now } = frame;
-  const { rows, counts, runs } = clusters;
+  const { rows, counts, runs, deleted } = clusters;
+  const left = table('Deleted clusters', deleted.rows, [
+    { title: 'Cluster', cell: (row) => inNamespace(clusterLink(row), row) },
+  ]);
+  const gone = deleted.total === 0 ? nothing : section('Deleted, with disks or backups', html`${left}${more(deleted)}`);
   const all = groups.reduce((sum, state) => sum + counts[state], 0);
   if (all === 0)
-    return html`${heading('Clusters', frame)}${running(runs, now)}${empty('There is no RaftCluster that you may see.')}`;
+    return html`${heading('Clusters', frame)}${running(runs, now)}${empty('There is no RaftCluster that you may see.')}${gone}`;
   const filter = (href: string, isChosen: boolean, count: number, label: Shown) =>
     html`<a href=${href} aria-current=${isChosen ? 'true' : nothing}><strong>${count}</strong>${label}</a>`;
   const backup = ({ lastSnapshot, lastSnapshotNote }: ClusterRow) =>
@@ -96,7 +108,7 @@ export function clustersView(clusters: Clusters, only: string | null, frame: Fra
             { title: 'Size', is: 'wide figure', cell: ({ sizeBytes }) => bytes(sizeBytes) },
           ])
     }
-    ${more(clusters)}`;
+    ${more(clusters)}${gone}`;
 }
 
 function running(runs: readonly RunRow[], now: number): Shown {
@@ -116,7 +128,7 @@ export function backupsView({ policies, stores }: Backups, frame: Frame): Shown 
   const part = (title: string, list: Listed<unknown>, rows: Shown, kind: string, none: string) =>
     section(
       title,
-      html`${list.total === 0 ? nothing : html`${rows}${more(list)}`}${tellForbidden(forbidden, kind) ?? (list.total === 0 ? empty(none) : nothing)}`,
+      html`${list.total === 0 ? nothing : html`${rows}${more(list)}`}${tellForbidden(forbidden, kind) ?? tellIfEmpty(list, frame, none)}`,
     );
   return html`${heading('Backups', frame)}
   ${part('Policies', policies, policyTable(policies.rows, now), 'RaftSnapshotPolicy', 'There is no policy.')}
@@ -143,7 +155,7 @@ export function restoresView(list: Listed<RunRow>, frame: Frame): Shown {
     now,
   )}
   ${ended.length === 0 ? nothing : section('Ended', past)}
-  ${tellForbidden(frame.forbidden, 'RaftRestore', 'RaftRecovery') ?? (list.total === 0 ? empty('There is no restore and no recovery.') : nothing)}
+  ${tellForbidden(frame.forbidden, 'RaftRestore', 'RaftRecovery') ?? tellIfEmpty(list, frame, 'There is no restore and no recovery.')}
   ${more(list)}`;
 }
 
@@ -167,5 +179,5 @@ export function searchView(list: Listed<Hit>, words: string, frame: Frame): Show
   return html`${heading('Search', frame)}
     <p role="status">${list.total === 1 ? '1 result' : `${list.total} results`} for “${words}”</p>
     ${list.total === 0 ? nothing : hits}${frame.more(list)}
-    ${tellForbidden(frame.forbidden, ...frame.forbidden) ?? nothing}`;
+    ${tellForbidden(frame.forbidden, ...frame.forbidden.filter((kind) => kind !== 'RaftCluster')) ?? tellIfEmpty(list, frame)}`;
 }

@@ -13,12 +13,12 @@ import type {
   SampleHistory,
 } from '../../screens/web-ui-answers.ts';
 import { clusterView, deletedClusterView } from './cluster-view.ts';
-import { command, FILLED, setContext } from './commands.ts';
+import { command, FILLED, forgetValues, setContext } from './commands.ts';
 import { Feed, type FeedFailure, token } from './feed.ts';
 import { backupsView, clustersView, type Frame, restoresView, searchView } from './list-views.ts';
 import { empty, type Shown } from './parts.ts';
 import type { Choice } from './point-picker.ts';
-import type { Point } from './restore-points.ts';
+import { type Point, toParameters } from './restore-points.ts';
 
 const LIST_MS = 2_000;
 const HISTORY_MS = 15_000;
@@ -67,7 +67,8 @@ function viewAt(address: string): View {
       const key = [namespace, name].map(encodeURIComponent).join('/');
       const cluster = new Feed<ClusterDetails | DeletedCluster>(`cluster/${key}`, LIST_MS, draw);
       const history = new Feed<SampleHistory>(`history/${key}`, HISTORY_MS, draw);
-      const events = new Feed<Events>(`events/${key}`, HISTORY_MS, draw);
+      // Kubernetes has to list them each time.
+      const events = part === 'events' ? [new Feed<Events>(`events/${key}`, HISTORY_MS, draw)] : [];
       const choice: Choice & { point: Point | undefined } = {
         point: parameters.has('at')
           ? { time: Number(parameters.get('at')), snapshot: parameters.get('snapshot') ?? undefined }
@@ -77,7 +78,7 @@ function viewAt(address: string): View {
           draw();
           // Browsers limit how often the address may change, and a drag chooses many points.
           clearTimeout(choosing);
-          const address = changed({ at: `${point.time}`, snapshot: point.snapshot ?? null });
+          const address = `#/${path}?${toParameters(point)}`;
           choosing = setTimeout(() => window.history.replaceState(null, '', address), TYPING_MS);
         },
       };
@@ -86,13 +87,13 @@ function viewAt(address: string): View {
         if ('isDeleted' in data) return deletedClusterView(data, now);
         return clusterView(data, part, {
           history: history.answer?.data,
-          events: events.answer?.data,
+          events: events[0]?.answer?.data,
           choice,
           forbidden,
           now,
         });
       };
-      return { path: `cluster/${key}`, title: name, tab: 'Clusters', feeds: [cluster, history, events], body };
+      return { path: `cluster/${key}`, title: name, tab: 'Clusters', feeds: [cluster, history, ...events], body };
     }
     case 'backups':
       return listing<Backups>(first, 'Backups', backupsView);
@@ -150,6 +151,7 @@ function draw(): void {
   if (answer === undefined && failure === undefined) return;
   const before = shown;
   shown = wanted;
+  if (before?.path !== shown.path) forgetValues();
   setContext(answer?.context);
   // Behind an Ingress, the host says which Kubernetes cluster this is.
   const place = answer?.context ?? (['127.0.0.1', 'localhost'].includes(location.hostname) ? '' : location.hostname);

@@ -4,7 +4,7 @@
  */
 import { events } from '../../../kube/kinds.ts';
 import type { Named } from '../../../operator/health/shown.ts';
-import { eventRows, selectEvents } from '../../../operator/screens/event-rows.ts';
+import { eventRows, OUR_EVENTS } from '../../../operator/screens/event-rows.ts';
 import type { Events, PageAnswer } from '../../../operator/screens/web-ui-answers.ts';
 import { isForbidden, type Session } from '../session.ts';
 
@@ -15,8 +15,8 @@ export async function fillEvents(
 ): Promise<PageAnswer<Events>> {
   if (answer.data.rows !== undefined) return answer;
   try {
-    const { items } = await client.listAll(events, { namespace, fieldSelector: selectEvents(name), signal });
-    return { ...answer, data: eventRows(items) };
+    const { items } = await client.listAll(events, { namespace, fieldSelector: OUR_EVENTS, signal });
+    return { ...answer, data: eventRows(items, name, answer.data.related) };
   } catch (error) {
     if (isForbidden(error)) return answer;
     throw error;

@@ -23,14 +23,16 @@ const MAX_KEYS = 64;
 
 /** Undefined if no keys are selected, so that all data are meant. Throws UsageError. */
 export function parseKeys(flags: PluginFlags): Keys | undefined {
-  const { prefix, key, mode: typed, into, size, engine } = flags;
+  const { prefix, key, mode: typed, into, size, replicas, engine } = flags;
   if (prefix === undefined && key === undefined) {
     if (typed === undefined) return undefined;
     throw new UsageError('--mode is for some keys: add --prefix or --key');
   }
   if (prefix !== undefined && key !== undefined) throw new UsageError('use --prefix or --key, not both');
-  if ((into ?? size ?? engine) !== undefined)
-    throw new UsageError('--prefix and --key write into this cluster: leave out --into, --size and --engine');
+  if ((into ?? size ?? replicas ?? engine) !== undefined)
+    throw new UsageError(
+      '--prefix and --key write into this cluster: leave out --into, --size, --replicas and --engine',
+    );
   if (flags['restore-users']) throw new UsageError('--restore-users is for all data: leave out --prefix and --key');
   // A variable that a script has not set must not select all keys.
   if (prefix === '' || key?.includes(''))

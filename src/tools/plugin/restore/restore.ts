@@ -87,9 +87,14 @@ async function restoreAll(session: Session, order: Order): Promise<void> {
   const hasNoData = isRebuild || (!isNew && awaitsData(cluster));
   if (!isNew) expectReplaceable(cluster, flags);
   const copy = isNew ? await planNewCluster(session, name, cluster, moment) : undefined;
-  const { 'restore-users': restoreUsers } = flags;
+  const { 'restore-users': restoreUsers, replicas } = flags;
   const target = copy
-    ? { newCluster: { name: flags.into ?? name, spec: copy.spec } }
+    ? {
+        newCluster: {
+          name: flags.into ?? name,
+          spec: { ...copy.spec, ...(replicas && { replicas: Number(replicas) }) },
+        },
+      }
     : { cluster: { name, ...(restoreUsers && { restoreUsers }) } };
   const found =
     'undo' in moment
@@ -139,8 +144,9 @@ function printDraft(session: Session, manifest: RaftRestore, leftOut: readonly s
   printManifest(session, manifest);
 }
 
-function expectReplaceable(cluster: AnyCluster, { size, engine }: PluginFlags): void {
-  if ((size ?? engine) !== undefined) throw new UsageError('--size and --engine are for a new cluster: add --into');
+function expectReplaceable(cluster: AnyCluster, { size, replicas, engine }: PluginFlags): void {
+  if ((size ?? replicas ?? engine) !== undefined)
+    throw new UsageError('--replicas, --size and --engine are for a new cluster: add --into');
   if (isExternal(cluster) && !productOf(cluster))
     throw new Failure(
       `Raftsman does not run the members of ${cluster.metadata.name}, so it cannot replace their data. Put a part back with --prefix, --key or undelete, or restore into a new cluster with --into NAME. To take a whole Kubernetes back, see docs/recover/control-plane.md`,
@@ -278,13 +284,15 @@ async function passOnConsent(
 }
 
 /** The API server would refuse these with the path of a field that the user has not written. */
-function checkNewCluster({ into, size, engine }: PluginFlags): EngineType | undefined {
+function checkNewCluster({ into, size, replicas, engine }: PluginFlags): EngineType | undefined {
   if (into !== undefined && !new RegExp(clusterNamePattern).test(into))
     throw new UsageError(
       `--into is "${into}": use at most ${maxClusterName} lower-case letters, digits and "-", and begin with a letter`,
     );
   if (size !== undefined && !((quantity(size) ?? 0) >= 16 * 2 ** 20))
     throw new UsageError(`--size is "${size}": use a size such as 10Gi, without B, and at least 16Mi`);
+  if (replicas !== undefined && !/^[1-9]$/.test(replicas))
+    throw new UsageError(`--replicas is "${replicas}": use a number of members from 1 to 9`);
   const type = engineTypes.find((type) => type.toLowerCase() === engine?.toLowerCase());
   if (engine !== undefined && type === undefined)
     throw new UsageError(`--engine is "${engine}": use ${engineTypes.join(' or ')}`);

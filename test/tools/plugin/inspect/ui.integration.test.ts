@@ -8,6 +8,7 @@ import { promisify } from 'node:util';
 import { afterAll, afterEach, beforeAll, expect, jest, test } from '@jest/globals';
 import { parseAllDocuments } from 'yaml';
 import { tool } from '../../../../hack/kubernetes/go-build.ts';
+import { apiVersion } from '../../../../src/api/meta.ts';
 import { events, pods, services } from '../../../../src/kube/kinds.ts';
 import { ui } from '../../../../src/tools/plugin/inspect/ui.ts';
 import { Failure } from '../../../../src/tools/plugin/session.ts';
@@ -102,14 +103,14 @@ test('the advice leads a user of one namespace to the page, and never to other n
   const refused = await (await fetch(`${url}api/events/${shop.namespace}/orders`)).json();
   const answer = await (await fetch(`${url}api/clusters`)).json().finally(interrupt);
   await ended;
-  expect(refused).toHaveProperty('data', {});
+  expect(refused).toHaveProperty('data', { related: [] });
   expect(answer).toMatchObject({ reader: viewer.user, data: { total: 1, rows: [{ name: 'orders' }] } });
 });
 
 test('a user who may list events sees those of the cluster, though the account may not', async () => {
   for (const name of ['orders', 'other'])
     await shop.create(events, name, {
-      regarding: { kind: 'RaftCluster', ...shop.ref(name) },
+      regarding: { apiVersion, kind: 'RaftCluster', ...shop.ref(name) },
       eventTime: '2026-11-22T02:14:00.000000Z',
       type: 'Normal',
       reason: 'Formed',
