@@ -4,7 +4,6 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import type { Browser } from 'playwright-core';
-import { apiVersion } from '../../src/api/meta.ts';
 import { POLICY } from '../../src/operator/resources/labels.ts';
 import { patientClient } from '../etcd/client.ts';
 import { put } from '../operator/resources/data.ts';
@@ -13,7 +12,7 @@ import { patienceMs, until } from '../setup/until.ts';
 import type { Kubectl } from './kubectl.ts';
 import { LiveCluster } from './live-cluster.ts';
 import { example, kubeconfig, newNamespace, ready, removeNamespace } from './namespace.ts';
-import { Reader, recipe } from './pages.ts';
+import { manifestOn, Reader, recipe } from './pages.ts';
 
 let kubectl: Kubectl;
 let reader: Reader;
@@ -23,8 +22,7 @@ let address: string;
 
 beforeAll(async () => {
   kubectl = await newNamespace('e2e-page');
-  await kubectl.apply(example('cluster.yaml'));
-  await kubectl.apply(example('store-volume.yaml'));
+  await kubectl.apply(manifestOn('README.md'));
   reader = await Reader.of(kubeconfig(), { '~/.local/bin': 'bin' });
   await reader.type(recipe('copy-plugin'));
   browser = await startChromium();
@@ -68,14 +66,19 @@ test('the page leads from the list to a cluster and its members, and shows a new
   expect(faults).toEqual([]);
 });
 
-test.each(['request', 'loop'])(
-  'a mass deletion by a %s is seen a day before the next snapshot, and cured as the page says',
-  async (by) => {
-    const name = `by-${by}`;
-    const spec = { clusterName: name, storeName: 'backups', schedule: '0 0 29 2 *', changes: {} };
-    await kubectl.apply(example('cluster.yaml', { 'name: demo': `name: ${name}`, 'replicas: 3': 'replicas: 1' }));
-    await kubectl.apply(JSON.stringify({ apiVersion, kind: 'RaftSnapshotPolicy', metadata: { name }, spec }));
+test.each([
+  ['request', 'demo'],
+  ['loop', 'second'],
+])(
+  "a mass deletion by a %s is seen on the first day of the README's cluster, and cured as the page says",
+  async (by, name) => {
+    // The store and its claim stay the same.
+    if (name !== 'demo')
+      await kubectl.apply(
+        manifestOn('README.md').replaceAll('demo', name).replace('spec: {storage', 'spec: {replicas: 1, storage'),
+      );
     await ready(kubectl, name);
+    await kubectl.untilCondition('raftsnapshotpolicy', name, { type: 'ChangesArchived', status: 'True' }, patienceMs);
     const cluster = await LiveCluster.of(kubectl, name);
     const endpoints = await until('an address', () => cluster.endpoints(1).length > 0 && cluster.endpoints(1));
     const client = patientClient({ endpoints, ...cluster.connection() });
@@ -85,12 +88,11 @@ test.each(['request', 'loop'])(
         await put(client, `/shop/${at}`, Object.assign(values, { [`/shop/${at}`]: value })[`/shop/${at}`]!);
     };
     await write(200, 'old');
-    await kubectl.untilCondition('raftsnapshotpolicy', name, { type: 'ChangesArchived', status: 'True' }, patienceMs);
-    const metadata = { name, labels: { [POLICY]: name } };
-    await kubectl.apply(
-      JSON.stringify({ apiVersion, kind: 'RaftSnapshot', metadata, spec: { clusterName: name, storeName: 'backups' } }),
+    await until('a snapshot that the policy has taken of the new keys', async () =>
+      (await kubectl.list('raftsnapshots')).some(
+        ({ metadata, status }) => metadata.labels?.[POLICY] === name && Number(status?.['keys']) >= 100,
+      ),
     );
-    await kubectl.untilCondition('raftsnapshot', name, { type: 'Complete', status: 'True' }, patienceMs);
     await write(250, 'new');
     if (by === 'request') await client.deleteRange({ key: Buffer.from('/shop/'), rangeEnd: Buffer.from('/shop0') });
     else for (const key of Object.keys(values)) await client.deleteRange({ key: Buffer.from(key) });
