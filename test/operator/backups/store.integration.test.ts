@@ -330,7 +330,7 @@ describe('a store', () => {
       const denied = await ground.condition(kinds.store, 'own', 'Ready', { status: 'False' });
       expect(findCondition(denied.status?.conditions, 'Ready')).toMatchObject({
         reason: 'AccessDenied',
-        message: expect.stringMatching(/^it may not list .*The next check is at/),
+        message: expect.stringMatching(/^it may not list .*The next check is within 60 seconds/),
       });
       const checks = async () => (await client.listAll(jobs, { namespace })).items.length;
       await until(async () => (await checks()) === 0);

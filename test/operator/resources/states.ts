@@ -91,7 +91,7 @@ const clusters: readonly (readonly [string, Verdict, Live])[] = [
 
 const finding = (found: StoreFinding): Live => {
   const store = storeOf('s', null);
-  return after(store, planStore(store, found, { at: now, afterMs: 1_000 }, now));
+  return after(store, planStore(store, found, 1_000, now));
 };
 const refused = (code: string): Live => finding({ kind: 'refused', code, message: 'it says no' });
 

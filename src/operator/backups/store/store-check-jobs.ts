@@ -33,8 +33,6 @@ export interface Looked {
   readonly finding: StoreFinding;
   readonly failures: number;
   readonly afterMs: number;
-  /** On the wall clock, for messages. */
-  readonly nextAt: number;
 }
 
 interface LookedByJob extends Looked {
@@ -49,7 +47,7 @@ interface LookedByJob extends Looked {
 export type Report = (
   store: Live<RaftSnapshotStore>,
   finding: StoreFinding,
-  next: Pick<Looked, 'afterMs' | 'nextAt'>,
+  next: Pick<Looked, 'afterMs'>,
   context: ReconcileContext,
 ) => Promise<void>;
 
@@ -95,7 +93,7 @@ export class StoreCheckJobs {
     const conclude = async (finding: StoreFinding): Promise<ReconcileResult> => {
       const failures = countFailures(finding, known?.failures);
       const afterMs = nextLookMs(jobPace, failures, this.#waiters.findNewest(key) !== '');
-      const looked = { finding, failures, afterMs, nextAt: clock.now() + afterMs };
+      const looked = { finding, failures, afterMs };
       this.#looked.set(key, { ...looked, of, volume, dueAt: clock.monotonic() + afterMs });
       await this.#report(store, finding, looked, context);
       return { requeueAfterMs: this.#stale.has(key) ? JOB_POLL_MS : afterMs };
@@ -130,7 +128,7 @@ export class StoreCheckJobs {
       for (const action of remedy(job, state, checkJob(store, of, settings)))
         await actForOwner(this.#deps, store, action, context.signal);
       // The last result stands until there is a new one.
-      if (!known) await this.#report(store, found, { afterMs: 0, nextAt: context.now }, context);
+      if (!known) await this.#report(store, found, { afterMs: 0 }, context);
       return { requeueAfterMs: JOB_POLL_MS };
     }
     const result = await conclude(
@@ -182,7 +180,7 @@ export class StoreCheckJobs {
     // Each store keeps its own times, so that an operator that restarts often still gets to look.
     const ageMs = Math.abs(clock.now() - Date.parse(ready.lastTransitionTime));
     const afterMs = jobPace.working - (ageMs % jobPace.working);
-    return { finding, failures: 0, afterMs, nextAt: clock.now() + afterMs, of, dueAt: clock.monotonic() + afterMs };
+    return { finding, failures: 0, afterMs, of, dueAt: clock.monotonic() + afterMs };
   }
 }
 

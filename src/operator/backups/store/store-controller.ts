@@ -153,7 +153,7 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
     if (!answer?.value) {
       if (answer?.error === undefined) return {};
       const message = `${locationOf(store)} cannot be checked: ${messageOf(answer.error)}`;
-      await report(store, { kind: 'checking', message }, { afterMs: 0, nextAt: context.now }, context);
+      await report(store, { kind: 'checking', message }, { afterMs: 0 }, context);
       return {};
     }
     return applyLook(key, await recordAccessMode(store, answer.value.finding), version, answer.value, context);
@@ -252,17 +252,17 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
     const failures = countFailures(finding, last?.failures);
     lookedAt.set(key, at);
     const afterMs = nextLookMs(ownPace, failures, waiters.findNewest(key) !== '');
-    return { finding, failures, afterMs, nextAt: clock.now() + afterMs };
+    return { finding, failures, afterMs };
   }
 
   async function report(
     store: Live<RaftSnapshotStore>,
     finding: StoreFinding,
-    { afterMs, nextAt }: Pick<Looked, 'afterMs' | 'nextAt'>,
+    { afterMs }: Pick<Looked, 'afterMs'>,
     { now, log }: ReconcileContext,
   ): Promise<void> {
     let written = store;
-    const actions = planStore(store, finding, { at: new Date(nextAt), afterMs }, new Date(now));
+    const actions = planStore(store, finding, afterMs, new Date(now));
     // Before the status is written: a CRD that was not upgraded drops `reachedGeneration`, and the next reconcile would
     // then mark no more.
     if (isPlaceGone(finding) && hasReachedPlace(store)) await markSnapshots(store, finding, new Date(now));

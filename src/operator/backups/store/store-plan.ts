@@ -21,6 +21,7 @@ import type { Contents } from '../../../archives/stores/namespace-contents.ts';
 import { backoffMs } from '../../../base/backoff.ts';
 import type { EventInput } from '../../../kube/contract.ts';
 import type { Live } from '../../../kube/objects.ts';
+import { spanWords } from '../../health/time-words.ts';
 import { findWrongUnits } from '../../resources/pods/wrong-units.ts';
 import {
   asChecked,
@@ -133,14 +134,14 @@ export function nextLookMs(pace: CheckPace, failures: number, awaited: boolean):
   return backoffMs(pace.first, awaited ? pace.awaited : SLOWEST_MS, failures - 1);
 }
 
-/** If the next check is at least this far away, the message says when it is. */
+/** From this pause on, the message names it. A time would grow old during a check, and where it is quoted. */
 const WORTH_TELLING_MS = 60_000;
 
 export function planStore(
   store: Live<RaftSnapshotStore>,
   finding: StoreFinding,
-  /** The time of the next check, and the interval before it. */
-  next: { readonly at: Date; readonly afterMs: number },
+  /** The pause before the next check. */
+  afterMs: number,
   now: Date,
 ): readonly StoreAction[] {
   const unprotected = finding.kind === 'ready' ? whyUnprotected(store) : undefined;
@@ -152,8 +153,8 @@ export function planStore(
   const found = unprotected ? no(SPEC_NOT_KNOWN, unprotected) : verdict(finding, store, trial);
   const { status, reason } = found;
   const message =
-    status === 'False' && next.afterMs >= WORTH_TELLING_MS
-      ? `${found.message.replace(/\.$/, '')}. The next check is at ${timestamp(next.at)}, or as soon as the store or what it names changes`
+    status === 'False' && afterMs >= WORTH_TELLING_MS
+      ? `${found.message.replace(/\.$/, '')}. The next check is within ${spanWords(afterMs)}, or as soon as the store or what it names changes`
       : found.message;
   const before = findCondition(store.status?.conditions, 'Ready');
   const cause = { reason, message: inShort(message) };

@@ -15,9 +15,8 @@ import { isReadable, isUsable } from '../../../../src/operator/resources/stores/
 import { now, storeOf } from '../../resources/objects.ts';
 
 const ready: StoreFinding = { kind: 'ready', location: 's3://snaps', notes: [] };
-const nextIn = (afterMs: number) => ({ at: new Date(now.getTime() + afterMs), afterMs });
 const plan = (finding: StoreFinding, store = storeOf('s', null), afterMs = 1_000) =>
-  planStore(store, finding, nextIn(afterMs), now);
+  planStore(store, finding, afterMs, now);
 const statusOf = (...given: Parameters<typeof plan>) =>
   plan(...given).find((action) => action.kind === 'status')?.status;
 const conditionOf = (...given: Parameters<typeof plan>) => findCondition(statusOf(...given)?.conditions, 'Ready');
@@ -87,11 +86,11 @@ describe('a RaftSnapshotStore', () => {
       expect(looks(awaited, jobPace)).toEqual([21_600, 60, 120, 240, 300, 300, 300, 300]);
   });
 
-  test('shows the time of the next check if the wait is long', () => {
+  test('names a long pause before the next check, and no time that could pass', () => {
     const missing: StoreFinding = { kind: 'secretMissing', secret: 'cred' };
-    expect(conditionOf(missing)?.message).not.toContain('next look');
+    expect(conditionOf(missing)?.message).not.toContain('next check');
     expect(conditionOf(missing, undefined, 600_000)?.message).toContain(
-      'The next check is at 2026-11-22T02:24:00Z, or as soon as the store or what it names changes',
+      'The next check is within 10 minutes, or as soon as the store or what it names changes',
     );
   });
 

@@ -108,7 +108,7 @@ describe('a store whose check could not run', () => {
   const late = failedJob('DeadlineExceeded', 'Job was active longer than specified deadline');
   const found = (job: ReturnType<typeof check>, pods: Parameters<typeof readJob>[1] = []) => {
     const finding = readCheck(job, readJob(job, pods, now), 'volume archives');
-    const [action] = planStore(volume, finding, { at: now, afterMs: 1_000 }, now);
+    const [action] = planStore(volume, finding, 1_000, now);
     return { ...volume, status: (action as { status: RaftSnapshotStoreStatus }).status };
   };
 
