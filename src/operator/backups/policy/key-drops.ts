@@ -103,10 +103,11 @@ function findDrop(observed: Observed, after: Snapshot, earlier: readonly Snapsho
   const previous = [...listBeforeFall(fall, earlier), ...listPrevious(after, earlier)].find(hadMore);
   if (previous === undefined || hasHoldEnded(previous)) return undefined;
   const restorable = findRestorable(listWithCopies(observed), usesWithKey);
+  const fullest = findFullest(observed, earlier.slice(earlier.indexOf(previous)))!;
   const readable = earlier
-    .slice(earlier.indexOf(previous))
+    .slice(earlier.indexOf(fullest))
     .find((snapshot) => restorable.has(snapshot) || usesWithKey(snapshot).isBase);
-  const held = readable && hadMore(readable) ? readable : previous;
+  const held = readable && hadMore(readable) ? readable : fullest;
   const began = dateDrop(observed, held, after, fall);
   return {
     snapshotName: held.metadata.name,
@@ -116,6 +117,23 @@ function findDrop(observed: Observed, after: Snapshot, earlier: readonly Snapsho
     ...(began && { began }),
     ...(isByRestore(observed, previous, after) && { byRestore: true }),
   };
+}
+
+/**
+ * An interim snapshot can split a deletion. So a drop counts from the fullest snapshot since the last regular one, or
+ * since the last drop. `snapshots`: the newest first.
+ */
+function findFullest(observed: Observed, snapshots: readonly Snapshot[]): Snapshot | undefined {
+  let [fullest] = snapshots;
+  for (const [at, before] of snapshots.entries()) {
+    const isOtherData = before.status?.clusterId !== fullest!.status?.clusterId;
+    const hasDropped = (after: Snapshot) => isDrop(observed, countKeys(before, after));
+    if (isOtherData || hasHoldEnded(before) || snapshots.slice(0, at).some(hasDropped)) break;
+    const { keysBefore, keysAfter } = countKeys(before, fullest!);
+    if (keysBefore - keysAfter >= MIN_DROPPED_KEYS) fullest = before;
+    if (isRegular(before)) break;
+  }
+  return fullest;
 }
 
 /** The fall that went on after the newest of the `earlier` snapshots, and began by the revision of `later`. */
@@ -167,7 +185,10 @@ export function mayBeDrop(observed: Observed, count: KeyCount, now: Date): boole
   );
 }
 
-/** The newest snapshot, and for each drop the first one after its beginning, and the one that has its count. */
+/**
+ * The newest snapshot, and the one from which a drop would count. For each drop, the first one after its beginning, and
+ * the one that has its count.
+ */
 export function listForDrops(observed: Observed, now: Date): readonly Snapshot[] {
   const snapshots = listCounted(observed, now);
   const afterDrops = listKeyDrops(observed, now).flatMap(({ time, began }) => {
@@ -175,7 +196,8 @@ export function listForDrops(observed: Observed, now: Date): readonly Snapshot[]
     const first = began && upToDrop.findLast(({ status }) => status!.revision! >= began.revision);
     return upToDrop.filter((snapshot) => snapshot === first || completedAt(snapshot) === time);
   });
-  return [...snapshots.slice(0, 1), ...afterDrops];
+  const fullest = findFullest(observed, snapshots);
+  return [...snapshots.filter((snapshot, at) => at === 0 || snapshot === fullest), ...afterDrops];
 }
 
 export function isDrop(

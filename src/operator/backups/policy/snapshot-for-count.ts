@@ -26,26 +26,37 @@ const MAX_WAIT_MS = 30_000;
  * waits. Growth has pauses of its own, so that it never delays a notice.
  */
 const causes = [
-  { applies: mayBeDrop, direction: -1, series: 'snapshotsForFalls', words: 'fallen' },
-  { applies: mayBeReturn, direction: undefined, series: 'snapshotsForFalls', words: 'risen again' },
-  { applies: hasDoubled, direction: 1, series: 'snapshotsForGrowth', words: 'risen' },
+  { applies: mayBeDrop, skipsPause: isBelowLasting, direction: -1, series: 'snapshotsForFalls', words: 'fallen' },
+  {
+    applies: mayBeReturn,
+    skipsPause: isBelowLasting,
+    direction: undefined,
+    series: 'snapshotsForFalls',
+    words: 'risen again',
+  },
+  { applies: hasDoubled, skipsPause: isAboveWaves, direction: 1, series: 'snapshotsForGrowth', words: 'risen' },
 ] as const;
+
+const listCounts = ({ counted }: Observed) => counted?.counts ?? [];
 
 /** One for each cause. Any of them serves all. */
 export function planSnapshotsForCount(observed: Observed, now: Date): ExtraRun[] {
-  const counts = observed.counted?.counts ?? [];
+  const counts = listCounts(observed);
   const [last, previous] = [counts.at(-1), counts.at(-2)];
   if (last === undefined) return [];
   return causes
     .filter(({ applies }) => applies(observed, last, now))
-    .map(({ applies, direction, series, words }) => {
+    .map(({ applies, skipsPause, direction, series, words }) => {
       const first = counts[counts.findLastIndex((count) => !applies(observed, count, now)) + 1]!;
       const hasStopped = direction && (last.isQuiet || (previous && (last.keys - previous.keys) * direction <= 0));
       const waitMs = hasStopped ? 0 : Math.min(MAX_WAIT_MS, first.countedTime + MAX_WAIT_MS - now.getTime());
       const { notBefore, next } = continueSeries(observed.policy.status?.[series], [waitMs], now);
+      const newest = findComparable(observed, last, now);
+      // If the snapshot that has skipped a pause fails, the next try waits like any other.
+      const isFirstTry = newest && (observed.policy.status?.[series]?.lastTime ?? '') <= completedAt(newest);
       return {
         isDue: true,
-        notBefore: skipsPause(observed, last, now) ? new Date(now.getTime() + waitMs) : notBefore,
+        notBefore: isFirstTry && skipsPause(observed, last, newest) ? new Date(now.getTime() + waitMs) : notBefore,
         why: `the number of keys has ${words} to ${last.keys}`,
         annotations: { [INTERIM]: 'true' },
         status: { [series]: next },
@@ -55,17 +66,22 @@ export function planSnapshotsForCount(observed: Observed, now: Date): ExtraRun[]
 
 /** Not while a drop is reported: a snapshot after the first of several put-backs would end the notice. */
 function hasDoubled(observed: Observed, count: KeyCount, now: Date): boolean {
-  const keys = findComparable(observed, count, now)?.status?.keys;
+  const newest = findComparable(observed, count, now);
   const isGuarded = observed.policy.spec.holdBelowPercent !== 0 && listReportedDrops(observed.policy).length === 0;
-  return isGuarded && keys !== undefined && count.keys >= Math.max(2 * keys, keys + MIN_DROPPED_KEYS);
+  if (!isGuarded || newest === undefined) return false;
+  // The snapshot's keys with a lease may have gone since.
+  const since = listCounts(observed).filter(({ revision }) => revision > newest.status!.revision!);
+  const keys = Math.max(countLasting(newest), Math.min(newest.status!.keys!, ...since.map(({ keys }) => keys)));
+  return count.keys >= Math.max(2 * keys, keys + MIN_DROPPED_KEYS);
 }
 
-/** No lease can explain such a count. If its snapshot fails, the next try waits like any other. */
-function skipsPause(observed: Observed, count: KeyCount, now: Date): boolean {
-  const newest = findComparable(observed, count, now);
-  return (
-    newest !== undefined &&
-    (observed.policy.status?.snapshotsForFalls?.lastTime ?? '') <= completedAt(newest) &&
-    isDrop(observed, { keysBefore: countLasting(newest), keysAfter: count.keys })
-  );
+/** No lease can explain such a count. */
+function isBelowLasting(observed: Observed, count: KeyCount, newest: RaftSnapshot): boolean {
+  return isDrop(observed, { keysBefore: countLasting(newest), keysAfter: count.keys });
+}
+
+/** Waves of keys make the pauses long. A count of twice their height is something else. */
+function isAboveWaves(observed: Observed, count: KeyCount, newest: RaftSnapshot): boolean {
+  const earlier = listCounts(observed).filter(({ time }) => time < count.time - 2 * MAX_WAIT_MS);
+  return earlier.length > 0 && count.keys >= 2 * Math.max(newest.status!.keys!, ...earlier.map(({ keys }) => keys));
 }

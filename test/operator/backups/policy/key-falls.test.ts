@@ -135,6 +135,29 @@ describe.each([
     expect(cluster.wait(300).records.has(cluster.drop!.snapshotName)).toBe(true);
   });
 
+  test.each([
+    ['a scheduled snapshot', () => start(1000)],
+    ['a first day', () => start(0).change(1000).wait(120)],
+  ])('after %s, a snapshot for growth between two deletions takes no key off the list', (_, begin) => {
+    const cluster = begin().change(-400);
+    const { revision } = cluster;
+    cluster.wait(60).change(1500, 'leased').wait(300).change(-1500, 'leased').change(-590).wait(300);
+    expect(cluster.drop).toMatchObject({ keysBefore: 1000, keysAfter: 10, began: { revision } });
+    expect(cluster.records.has(cluster.drop!.snapshotName)).toBe(true);
+  });
+
+  test('an import is guarded after hours with waves of leased keys', () => {
+    const cluster = start(200);
+    for (let wave = 0; wave < 60; wave++) cluster.change(300, 'leased').wait(30).change(-300, 'leased').wait(45);
+    cluster.change(5000).wait(60).change(-5000).wait(120);
+    expect(cluster.drop).toMatchObject({ keysBefore: 5200, keysAfter: 200 });
+  });
+
+  test('an import is guarded if the newest snapshot has leased keys that have gone', () => {
+    const cluster = start(5).change(1000, 'leased').wait(60).change(-1000, 'leased').wait(600);
+    expect(cluster.change(1500).wait(60).change(-1500).wait(120).drop).toMatchObject({ keysBefore: 1505 });
+  });
+
   test('an import gets its first snapshot after 30 seconds, and the next at doubling pauses', () => {
     const cluster = start(0);
     const load = (seconds: number) => cluster.wait(seconds, () => cluster.change(1000)).interims;
