@@ -121,6 +121,17 @@ export async function findHelmWork(
     : doubt('its records cannot be read');
 }
 
+/** Kubernetes stores the `stringData` of a Secret in its `data`. */
+export function toStored(object: KubernetesObject): KubernetesObject {
+  const { stringData, ...rest } = object;
+  if (object.kind !== 'Secret' || !stringData) return object;
+  const encoded = Object.entries(stringData).map(([name, text]) => [
+    name,
+    Buffer.from(`${text ?? ''}`).toString('base64'),
+  ]);
+  return { ...rest, data: { ...Object(object['data']), ...Object.fromEntries(encoded) } };
+}
+
 function readManifest(record: KubernetesObject): Manifest | undefined {
   try {
     const data = String(fieldAt(record, 'data', 'release'));
@@ -128,7 +139,8 @@ function readManifest(record: KubernetesObject): Manifest | undefined {
     const release = JSON.parse(gunzipSync(packed, { maxOutputLength: MAX_RECORD_BYTES }).toString());
     const objects = [...parseYaml(Buffer.from(release.manifest ?? ''), Error)]
       .flatMap((document) => (fieldAt(document, 'kind') === 'List' ? fieldAt(document, 'items') : document))
-      .filter((document): document is KubernetesObject => fieldAt(document, 'metadata', 'name') !== undefined);
+      .filter((document): document is KubernetesObject => fieldAt(document, 'metadata', 'name') !== undefined)
+      .map(toStored);
     return { objects, isServerSide: release.apply_method === 'ssa' };
   } catch {
     // Any client may have written it.

@@ -68,10 +68,15 @@ export function losesOwnValues({ old, before, after }: ReleaseObject): boolean {
   return departs(old, withoutUpkeep(before.object), after && isHelmsAlone ? withoutUpkeep(after.object) : old);
 }
 
-/** Whether it was deleted after the upgrade, or has lost a value that the upgrade has set. */
-export function isChangedSince({ next, after, newest }: ReleaseObject): boolean {
+/** Whether it was deleted after the upgrade, has lost a value of that, or has a later one that a replace would lose. */
+export function isChangedSince(part: ReleaseObject): boolean {
+  const { next, after, newest } = part;
   if (!next || !after) return false;
-  return !newest || departs(next, withoutUpkeep(newest.object), withoutUpkeep(after.object));
+  if (!newest) return true;
+  const [now, then] = [withoutUpkeep(newest.object), withoutUpkeep(after.object)];
+  // Controllers go on writing metadata after an upgrade.
+  const isSame = isDeepStrictEqual({ ...now, metadata: {} }, { ...then, metadata: {} });
+  return departs(next, now, then) || (!isSame && losesOwnValues(part));
 }
 
 export const hasNewFields = ({ old, next }: ReleaseObject): boolean => Boolean(old && next && exceeds(next, old));

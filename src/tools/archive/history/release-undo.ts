@@ -139,9 +139,12 @@ function planRollback(undoing: Undoing, upgrade: Upgrade & HelmRelease, objects:
  */
 function planRepetition(objects: readonly ReleaseObject[], replace: (part: ReleaseObject) => string[]): UndoStep {
   const commands = objects.flatMap((part) => {
-    const { object, old, next, before, after } = part;
+    const { object, old, next, before, after, newest } = part;
     if (before) return hasNewFields(part) ? replace(part) : [];
-    if (old || !after || next?.metadata.annotations?.['helm.sh/resource-policy'] === 'keep') return [];
+    const isKept = [next, newest?.object].some(
+      (it) => it?.metadata.annotations?.['helm.sh/resource-policy'] === 'keep',
+    );
+    if (old || !after || isKept) return [];
     const name = formatKindAndName({ ...object, crd: qualifyResource(object) });
     return [
       formatCommand(['kubectl', 'delete', name, ...toFlags({ namespace: object.namespace }), '--ignore-not-found']),
