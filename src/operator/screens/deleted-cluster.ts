@@ -40,8 +40,9 @@ export function describeDeletedCluster(named: Named, remains: Remains, now: numb
   const exists = (store: string) => stores?.some(({ metadata }) => metadata.name === store) ?? true;
   const changes = chooseChanges(policies, now);
   const last = changes && findLastMoment(changes);
-  // A newer snapshot in another store lacks the changes that were archived after it.
-  const places = [...(last ? [changes.store] : []), ...rows.flatMap(({ restoresFrom }) => restoresFrom)];
+  const newest = rows.find(({ restoresFrom }) => restoresFrom.length > 0);
+  const hasLaterChanges = last && !(newest && Date.parse(newest.time) > Date.parse(last));
+  const places = hasLaterChanges ? [changes.store] : (newest?.restoresFrom ?? []);
   const store = places.find(exists);
   // No backup has the size of the volumes, or the number of members.
   const formatRestore = (source: string) => pluginCommand('restore', named, `${source} --size SIZE --replicas MEMBERS`);
@@ -55,22 +56,24 @@ export function describeDeletedCluster(named: Named, remains: Remains, now: numb
       };
     if (places.length === 0) return { words: 'None of its snapshots can be restored now.' };
     if (store === undefined)
-      return { words: `Its backups are in RaftSnapshotStore ${places[0]}, which is gone too. Apply that again first.` };
-    const when = last && store === changes.store ? ` (${formatUtc(last)} or later)` : '';
+      return {
+        words: `Its newest backups are in RaftSnapshotStore ${places[0]}, which is gone too. Apply that again first.`,
+      };
+    const when = hasLaterChanges ? ` (${formatUtc(last)} or later)` : '';
     return {
       words: `The command below creates it again with its last archived moment${when}, which can be newer than its snapshots. Fill in the old size of its volumes and its number of members. If tls.mode was not Managed, add --dry-run, put your tls into that manifest, and apply it. Afterwards, apply your RaftCluster, unless it had spec.external.`,
       command: formatRestore(`last moment --store ${store}`),
     };
   }
 
-  const cure = findCure();
+  const canRestore = !hasDisks && !product;
   return {
     ...named,
     isDeleted: true,
-    cure,
+    cure: findCure(),
     snapshots: rows.slice(0, MAX_SNAPSHOTS).map((row) => ({
       ...row,
-      restoreCommand: cure.command && row.restoresFrom.some(exists) ? formatRestore(`snapshot ${row.name}`) : undefined,
+      restoreCommand: canRestore && row.restoresFrom.some(exists) ? formatRestore(`snapshot ${row.name}`) : undefined,
     })),
     snapshotCount: rows.length,
   };

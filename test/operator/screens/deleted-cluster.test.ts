@@ -58,6 +58,24 @@ test('the command reaches the last archived moment, also if another store has a 
   expect(cure.command).toContain('last moment --store s ');
 });
 
+test('changes that ended before the newest snapshot do not choose the store', () => {
+  const changes = { anyMomentSince: '2026-11-22T01:00:00Z', safeUntil: '2026-11-22T01:30:00Z' };
+  const { cure } = describeWith({
+    snapshots: [first, taken('by-hand', 'other', '2026-11-22T02:00:00Z')],
+    policies: [policyOf({ changes: {}, suspend: true }, { changes })],
+  })!;
+  expect(cure.command).toContain('last moment --store other ');
+});
+
+test('if the store of the newest backup is gone, an older snapshot is only offered with its date', () => {
+  const { cure, snapshots } = describeWith({ snapshots: [first, taken('new', 'gone', '2026-11-22T02:00:00Z')] })!;
+  expect(cure).toEqual({ words: expect.stringContaining('RaftSnapshotStore gone, which is gone too') });
+  expect(snapshots.map(({ restoreCommand }) => restoreCommand)).toEqual([
+    undefined,
+    expect.stringContaining('snapshot first'),
+  ]);
+});
+
 test('a cluster that has left nothing has no page', () => {
   expect(describeWith({ snapshots: [] })).toBeUndefined();
 });

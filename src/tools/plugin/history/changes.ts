@@ -192,7 +192,7 @@ function adviseWayBack(
   if (cluster && object) return;
   const restore = (more = '') => pluginCommand('restore', named, `revision ${revision}${more}${ofHistory}`);
   if (!cluster) {
-    screen.tell(words, restore(' --size 10Gi'));
+    screen.tell(words, restore(' --size SIZE --replicas MEMBERS'));
     return;
   }
   if (keys) {

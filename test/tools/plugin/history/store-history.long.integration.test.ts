@@ -102,7 +102,9 @@ test('changes and undelete list what the members have compacted, up to their las
   const gone = await plugin('changes live --since 3');
   expect(gone.listed).toEqual(archived);
   expect(gone.stdout.match(/^<?20\S+Z /gm)).toHaveLength(archived.length);
-  expect(gone.stderr).toContain(`restore live -n ${here.namespace} revision ${compacted} --size 10Gi`);
+  expect(gone.stderr).toContain(
+    `restore live -n ${here.namespace} revision ${compacted} --size SIZE --replicas MEMBERS`,
+  );
 
   // The operator has not allowed this Secret for the store yet.
   await server.client.patch(kinds.store, here.ref('bucket'), {
