@@ -54,7 +54,10 @@ export function findReturn(observed: Observed, drops: readonly KeyDrop[], now: D
   const open = drops.findLast(
     ({ byRestore, snapshotName }) => !byRestore && !returned.some((other) => other.snapshotName === snapshotName),
   );
-  const missingKeys = open && afterPutBacks !== undefined ? countBefore(open) - afterPutBacks : 0;
+  const hasStayed =
+    afterPutBacks !== undefined &&
+    !isDrop(observed, { keysBefore: afterPutBacks, keysAfter: present ?? afterPutBacks });
+  const missingKeys = open && hasStayed ? countBefore(open) - afterPutBacks : 0;
   return { returned, missingKeys: missingKeys > 0 ? missingKeys : undefined };
 }
 

@@ -115,6 +115,13 @@ describe.each([
     expect(cluster.wait(600).interims).toBe(2);
   });
 
+  test('if the keys of a put-back are deleted again, they do not count as back', () => {
+    const cluster = start(1000).change(-995).wait(120).putBack(900);
+    expect(cluster.policy.status?.missingKeys).toBe(95);
+    expect(cluster.change(-900).wait(120).policy.status?.missingKeys).toBeUndefined();
+    expect(cluster.alarm).toBeDefined();
+  });
+
   test('new keys with a lease hide no deletion', () => {
     const cluster = start(1000, 100).change(600, 'leased').wait(60).change(-995).wait(120);
     expect(cluster.drop).toMatchObject({ keysBefore: 1000, keysAfter: 5 });
