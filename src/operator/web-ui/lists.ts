@@ -146,14 +146,13 @@ export class Lists {
   async #deleted(): Promise<Named[]> {
     const views = this.#views;
     const left = new Map<Key, Named>();
-    const note = (object: KubeObject, name = '') => {
+    const note = <T extends KubeObject>(object: T, counts: (object: T) => boolean, name = '') => {
       const key = keyBeside(object, name);
-      if (!anyCluster(views, key)) left.set(key, { ...namedAs(object), name });
+      if (!anyCluster(views, key) && counts(object)) left.set(key, { ...namedAs(object), name });
     };
-    for (const snapshot of await this.#seen(views.snapshots))
-      if (isSound(snapshot)) note(snapshot, snapshot.spec.clusterName);
+    for (const snapshot of await this.#seen(views.snapshots)) note(snapshot, isSound, snapshot.spec.clusterName);
     for (const disk of await this.#selectSeen(views.disks.list(), raftCluster))
-      if (isKeptDisk(disk)) note(disk, disk.metadata.labels?.[CLUSTER]);
+      note(disk, isKeptDisk, disk.metadata.labels?.[CLUSTER]);
     return [...left.values()].sort(byName);
   }
 
