@@ -69,11 +69,22 @@ export function listCounted({ policy, runs }: Observed, now: Date): readonly Sna
     .sort(newestFirst);
 }
 
-/** The newest snapshot, if this count is of a later revision of its data. */
-export function findComparable(observed: Observed, count: KeyCount, now: Date): Snapshot | undefined {
-  const [newest] = listCounted(observed, now);
-  const { clusterId, revision = count.revision } = newest?.status ?? {};
-  return clusterId === observed.counted?.clusterId && revision < count.revision ? newest : undefined;
+/** What a count is compared with. */
+export interface SinceSnapshot {
+  readonly newest: Snapshot;
+  /** The newest first. */
+  readonly snapshots: readonly Snapshot[];
+  /** Those of later revisions of the newest snapshot's data. */
+  readonly counts: readonly KeyCount[];
+}
+
+export function findSinceSnapshot(observed: Observed, now: Date): SinceSnapshot | undefined {
+  const snapshots = listCounted(observed, now);
+  const [newest] = snapshots;
+  const { counted } = observed;
+  const { clusterId, revision = Infinity } = newest?.status ?? {};
+  if (newest === undefined || counted === undefined || clusterId !== counted.clusterId) return undefined;
+  return { newest, snapshots, counts: counted.counts.filter((count) => count.revision > revision) };
 }
 
 export function findComparedTime(observed: Observed, now: Date): string | undefined {
@@ -169,18 +180,15 @@ function dateDrop({ followed }: Observed, before: Snapshot, next: Snapshot, fall
 }
 
 /** Whether a snapshot at this count would show a drop, or extend one, if no key that has gone had a lease. */
-export function mayBeDrop(observed: Observed, count: KeyCount, now: Date): boolean {
-  const newest = findComparable(observed, count, now);
-  if (newest === undefined) return false;
-  const { clusterId, leasedKeys, revision: first = 0, keys: known = 0 } = newest.status!;
+export function mayBeDrop(observed: Observed, count: KeyCount, { newest, snapshots, counts }: SinceSnapshot): boolean {
+  const { clusterId, leasedKeys, keys: known = 0 } = newest.status!;
   const { revision } = count;
-  const since = (observed.counted?.counts ?? []).filter((other) => other.revision > first && other.revision < revision);
+  const since = counts.filter((other) => other.revision < revision);
   // The keys that have come since the snapshot may all have a lease.
   const keys = count.keys - Math.max(0, ...since.map((other) => other.keys - known));
   if (known - keys < MIN_DROPPED_KEYS) return false;
   const status = { clusterId, revision, keys, leasedKeys };
-  const earlier = listCounted(observed, now);
-  return [...listBeforeFall(findFallUntil(observed, status, earlier), earlier), newest].some((before) =>
+  return [...listBeforeFall(findFallUntil(observed, status, snapshots), snapshots), newest].some((before) =>
     isDrop(observed, countKeys(before, { status })),
   );
 }

@@ -11,7 +11,7 @@ import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import { listReportedDrops } from '../../resources/key-drops/holds.ts';
 import type { KeyCount } from '../../resources/key-drops/key-counts.ts';
-import { completedAt, countLasting, findComparable, isDrop, isRegular, listCounted } from './key-drops.ts';
+import { completedAt, countLasting, isDrop, isRegular, listCounted, type SinceSnapshot } from './key-drops.ts';
 import type { PolicyObserved } from './policy-types.ts';
 
 type Observed = PolicyObserved<RaftSnapshotPolicy, RaftSnapshot>;
@@ -65,10 +65,8 @@ export function findReturn(observed: Observed, drops: readonly KeyDrop[], now: D
  * Whether keys are back that the newest snapshot lacks, and no put-back tells of it. A snapshot then ends the notice.
  * After an accepted drop, it lets the policy notice the next deletion.
  */
-export function mayBeReturn(observed: Observed, count: KeyCount, now: Date): boolean {
+export function mayBeReturn(observed: Observed, count: KeyCount, { newest }: SinceSnapshot): boolean {
   const { policy } = observed;
-  const newest = findComparable(observed, count, now);
-  if (newest === undefined) return false;
   const [keysAfter, present] = [countLasting(newest), count.keys - (newest.status?.leasedKeys ?? 0)];
   const reported = listReportedDrops(policy).at(-1);
   if (reported) return isWhole(reported, present) && !hasRegained(reported, keysAfter, BACK_PERCENT);

@@ -12,7 +12,7 @@ import { continueSeries } from '../../resources/backups/snapshot-series.ts';
 import { listReportedDrops } from '../../resources/key-drops/holds.ts';
 import type { KeyCount } from '../../resources/key-drops/key-counts.ts';
 import { INTERIM } from '../../resources/labels.ts';
-import { completedAt, countLasting, findComparable, isDrop, mayBeDrop } from './key-drops.ts';
+import { completedAt, countLasting, findSinceSnapshot, isDrop, mayBeDrop, type SinceSnapshot } from './key-drops.ts';
 import type { ExtraRun, PolicyObserved } from './policy-types.ts';
 import { mayBeReturn } from './returned-keys.ts';
 
@@ -43,17 +43,18 @@ const listCounts = ({ counted }: Observed) => counted?.counts ?? [];
 export function planSnapshotsForCount(observed: Observed, now: Date): ExtraRun[] {
   const counts = listCounts(observed);
   const [last, previous] = [counts.at(-1), counts.at(-2)];
-  if (last === undefined) return [];
+  const since = last && findSinceSnapshot(observed, now);
+  if (last === undefined || !since?.counts.includes(last)) return [];
+  const { newest } = since;
   return causes
-    .filter(({ applies }) => applies(observed, last, now))
+    .filter(({ applies }) => applies(observed, last, since))
     .map(({ applies, skipsPause, direction, series, words }) => {
-      const first = counts[counts.findLastIndex((count) => !applies(observed, count, now)) + 1]!;
+      const first = since.counts[since.counts.findLastIndex((count) => !applies(observed, count, since)) + 1]!;
       const hasStopped = direction && (last.isQuiet || (previous && (last.keys - previous.keys) * direction <= 0));
       const waitMs = hasStopped ? 0 : Math.min(MAX_WAIT_MS, first.countedTime + MAX_WAIT_MS - now.getTime());
       const { notBefore, next } = continueSeries(observed.policy.status?.[series], [waitMs], now);
-      const newest = findComparable(observed, last, now);
       // If the snapshot that has skipped a pause fails, the next try waits like any other.
-      const isFirstTry = newest && (observed.policy.status?.[series]?.lastTime ?? '') <= completedAt(newest);
+      const isFirstTry = (observed.policy.status?.[series]?.lastTime ?? '') <= completedAt(newest);
       return {
         isDue: true,
         notBefore: isFirstTry && skipsPause(observed, last, newest) ? new Date(now.getTime() + waitMs) : notBefore,
@@ -65,13 +66,11 @@ export function planSnapshotsForCount(observed: Observed, now: Date): ExtraRun[]
 }
 
 /** Not while a drop is reported: a snapshot after the first of several put-backs would end the notice. */
-function hasDoubled(observed: Observed, count: KeyCount, now: Date): boolean {
-  const newest = findComparable(observed, count, now);
+function hasDoubled(observed: Observed, count: KeyCount, { newest, counts }: SinceSnapshot): boolean {
   const isGuarded = observed.policy.spec.holdBelowPercent !== 0 && listReportedDrops(observed.policy).length === 0;
-  if (!isGuarded || newest === undefined) return false;
+  if (!isGuarded) return false;
   // The snapshot's keys with a lease may have gone since.
-  const since = listCounts(observed).filter(({ revision }) => revision > newest.status!.revision!);
-  const keys = Math.max(countLasting(newest), Math.min(newest.status!.keys!, ...since.map(({ keys }) => keys)));
+  const keys = Math.max(countLasting(newest), Math.min(newest.status!.keys!, ...counts.map(({ keys }) => keys)));
   return count.keys >= Math.max(2 * keys, keys + MIN_DROPPED_KEYS);
 }
 
