@@ -4,6 +4,7 @@
  *
  * @needs root conda chromium
  */
+
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -13,6 +14,7 @@ import { tool } from '../../../hack/kubernetes/go-build.ts';
 import type { RaftCluster } from '../../../src/api/cluster.ts';
 import { findCondition } from '../../../src/api/conditions.ts';
 import { createLog } from '../../../src/base/log.ts';
+import { version } from '../../../src/base/version.ts';
 import { pods } from '../../../src/kube/kinds.ts';
 import type { ResourceType } from '../../../src/kube/objects.ts';
 import { createReflector } from '../../../src/kube/reflector.ts';
@@ -42,12 +44,13 @@ let shop: Place;
 let crowded: Place;
 let open: (hash: string) => Promise<Tab>;
 
+const imageOf = (cluster: string) => `raftsman:${version}-${cluster}`;
 const createCluster = (place: Place, name: string, replicas: number) =>
   place.put(kinds.cluster, name, {
     ...small,
     storage: { size: '1Gi' },
     replicas,
-    engine: { image: `raftsman:0.3.0-${name}` },
+    engine: { image: imageOf(name) },
   });
 
 beforeAll(async () => {
@@ -186,7 +189,7 @@ test('a restore that goes well shows no dead member and no lost quorum', async (
 });
 
 test('a restore that is stuck says why, and one that waits for a person is not called going on', async () => {
-  ground.node.badImages.add('raftsman:0.3.0-carts');
+  ground.node.badImages.add(imageOf('carts'));
   await shop.put(kinds.restore, 'oops', { source: { snapshotName: 'second' }, target: { cluster: { name: 'carts' } } });
   await shop.put(kinds.restore, 'typo', { source: { snapshotName: 'god' }, target: { cluster: { name: 'orders' } } });
   const why = 'The restore is stuck: members cannot start';
@@ -214,7 +217,7 @@ test('a restore that is stuck says why, and one that waits for a person is not c
 
 test('a majority that a quota keeps away needs no recovery, and one that is lost does', async () => {
   await shop.put(quotas, 'few', { hard: { pods: '0' } }, { hard: { pods: '0' }, used: { pods: '0' } });
-  ground.node.badImages.add('raftsman:0.3.0-orders');
+  ground.node.badImages.add(imageOf('orders'));
   for (const name of ['orders-0', 'orders-2']) await server.client.delete(pods, shop.ref(name));
   const refused = 'The majority is lost: Kubernetes refuses pods';
   await photograph(await expectAnswer(shop, 'orders', 'Down', refused, 'describe statefulset orders'), 'quota');

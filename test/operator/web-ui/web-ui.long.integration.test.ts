@@ -86,7 +86,9 @@ const shop = (name: string) => ({ namespace: 'shop', name });
 const create = (type: ResourceType, name: string, spec: object, namespace = 'shop') =>
   server.client.create(type, { apiVersion, kind: type.kind, metadata: { name, namespace }, spec } as KubeObject);
 const once = <T extends KubeObject>(type: ResourceType<T>, name: string, holds: (object: Live<T>) => unknown) =>
-  until(`${type.kind} ${name}`, async () => server.client.get(type, shop(name)).then((one) => !!holds(one) && one));
+  until(`${type.kind} ${name}`, async () => server.client.get(type, shop(name)).then((one) => !!holds(one) && one), {
+    seen: async () => JSON.stringify(await server.client.get(type, shop(name))),
+  });
 const url = (hash = '') => `http://127.0.0.1:${port}/${hash}`;
 const asking = (path: string, token = tokens.all) => fetch(url(`api/${path}`), { headers: { [TOKEN_HEADER]: token } });
 const history = async () => ((await (await asking('history/shop/orders')).json()) as PageAnswer<SampleHistory>).data;
