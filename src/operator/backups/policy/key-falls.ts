@@ -75,8 +75,11 @@ export function findBeginning(drop: DropFacts, fall: Fall | undefined, seen: See
   const rough = before && { revision: first, ...toBounds(before.time, fall!.lowest.countedTime), keys: roughKeys };
   const all = runs.filter(({ revision }) => revision >= first);
   // Any number of leases may have come and gone. If keys fell only once, that still tells the time.
-  if (noLeaseAfter > after)
-    return rough && fall?.isAlone && all.length === runs.length ? { ...rough, revision: after + 1 } : whole;
+  if (noLeaseAfter > after) {
+    if (!rough || !fall?.isAlone || all.length < runs.length) return whole;
+    // If the Job has seen leases, the keys that came since the snapshot may all have had one.
+    return { ...rough, revision: after + 1, ...(seen.noLeaseAfter && { keys: Math.min(roughKeys, keysBefore) }) };
+  }
 
   const countBefore = (some: readonly DeletionRun[]) => some.reduce((sum, run) => sum + run.keys, keysAfter);
   const leasedGone = Math.max(0, leasedBefore - leasedAfter);

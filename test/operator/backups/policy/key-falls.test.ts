@@ -231,3 +231,10 @@ test('two deletions that are far apart have bounds, and no exact time', () => {
   const { began } = new Cluster(1000, 0, true).change(-200).wait(1800).change(-790).wait(120).drop!;
   expect([began?.revision, began?.isExact]).toEqual([101, undefined]);
 });
+
+test('keys with a lease that came after the snapshot do not count among those before a drop', () => {
+  const cluster = new Cluster(200, 0, true).change(60, 'leased').wait(60);
+  const { drop } = cluster.change(-60, 'leased').change(-180).wait(120);
+  expect(drop).toMatchObject({ keysAfter: 20, began: { keys: 200 } });
+  expect(cluster.putBack(180).alarm).toBeUndefined();
+});
