@@ -76,6 +76,13 @@ test('if the store of the newest backup is gone, an older snapshot is only offer
   ]);
 });
 
+test.each([[[]], [[disk()]]])('a drop that its policy reports comes before the cure', (disks) => {
+  const keyDrops = [{ snapshotName: 'first', time: '2026-11-22T02:00:00Z', keysBefore: 200, keysAfter: 20 }];
+  const { cure } = describeWith({ disks, policies: [policyOf({}, { keyDrops })] })!;
+  expect(cure.words).toMatch(/^Its newest data are from after a drop from 200 to 20 keys\. Once it is back/);
+  expect(cure.words).toContain(describeWith({ disks })!.cure.words);
+});
+
 test('a cluster that has left nothing has no page', () => {
   expect(describeWith({ snapshots: [] })).toBeUndefined();
 });

@@ -11,7 +11,10 @@ import { type AnyCluster, isExternal } from '../../../api/cluster.ts';
 import { decryptHistory } from '../../../archives/kubernetes/decrypted-history.ts';
 import { readEncryptionConfig } from '../../../archives/kubernetes/encryption-config.ts';
 import { quoteWord } from '../../../base/quote-word.ts';
+import { persistentVolumeClaims } from '../../../kube/kinds.ts';
 import { pluginCommand } from '../../../operator/health/cluster-state.ts';
+import { CLUSTER } from '../../../operator/resources/labels.ts';
+import { APPLY_AGAIN, HOW_TO_FILL_IN, isKeptDisk, TO_FILL_IN } from '../../../operator/screens/deleted-cluster.ts';
 import type { ChangedObject } from '../../archive/change-lines.ts';
 import { expectKnownObjects } from '../../archive/history/absent.ts';
 import { ChangeDiffs, describeQuiet } from '../../archive/history/change-diffs.ts';
@@ -77,7 +80,7 @@ export async function changes(session: Session, { words: [name = '', ...words], 
       });
       if (way && !isLost && !isShort) screen.tell('Each of these keys exists again, or had a lease.');
     } else if (way && !(await adviseObjectUndo(session, name, cluster, { history, way, change: diffs?.last, signal })))
-      adviseWayBack(session, name, cluster, way);
+      await adviseWayBack(session, name, cluster, way);
   } finally {
     await close();
   }
@@ -170,12 +173,13 @@ async function explainBeginning(
 }
 
 /** The way that changes least comes first. */
-function adviseWayBack(
-  { screen, namespace, flags }: Session,
+async function adviseWayBack(
+  session: Session,
   name: string,
   cluster: AnyCluster | undefined,
   way: UndoAdvice,
-): void {
+): Promise<void> {
+  const { screen, namespace, flags } = session;
   const { revision, what, keys, object, words } = way;
   const named = { namespace, name };
   const ofHistory = formatHistoryFlags(flags);
@@ -192,7 +196,11 @@ function adviseWayBack(
   if (cluster && object) return;
   const restore = (more = '') => pluginCommand('restore', named, `revision ${revision}${more}${ofHistory}`);
   if (!cluster) {
-    screen.tell(words, restore(' --size SIZE --replicas MEMBERS'));
+    const disks = await session.visible(persistentVolumeClaims, { labelSelector: `${CLUSTER}=${name}` });
+    // A restore would wait for these disks.
+    if (disks.some(isKeptDisk)) screen.tell(`RaftCluster "${name}" is gone. ${APPLY_AGAIN} Then list this again.`);
+    else
+      screen.tell(`The command below creates the cluster again. ${HOW_TO_FILL_IN} ${words}`, restore(` ${TO_FILL_IN}`));
     return;
   }
   if (keys) {

@@ -4,9 +4,11 @@
  *
  * @needs root conda go
  */
+
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { changesPrefix } from '../../../../src/archives/changes/change-keys.ts';
-import { secrets } from '../../../../src/kube/kinds.ts';
+import { persistentVolumeClaims, secrets } from '../../../../src/kube/kinds.ts';
+import { CLUSTER } from '../../../../src/operator/resources/labels.ts';
 import { kinds, type Plane, plane } from '../../../operator/resources/plane.ts';
 import { condition, Place } from '../../../operator/web-ui/world.ts';
 import { newFolder } from '../../../setup/folder.ts';
@@ -105,6 +107,18 @@ test('changes and undelete list what the members have compacted, up to their las
   expect(gone.stderr).toContain(
     `restore live -n ${here.namespace} revision ${compacted} --size SIZE --replicas MEMBERS`,
   );
+  expect(gone.stderr).toMatch(/Fill\s+in\s+the\s+old\s+size/);
+  const claim = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
+  const metadata = { ...here.ref('data-live-0'), labels: { [CLUSTER]: 'live' } };
+  await server.client.create(persistentVolumeClaims, {
+    apiVersion: 'v1',
+    kind: 'PersistentVolumeClaim',
+    metadata,
+    spec: claim,
+  } as never);
+  const { stderr: withDisk } = await plugin('changes live --since 3');
+  expect(withDisk).toMatch(/Apply\s+its\s+RaftCluster\s+again/);
+  expect(withDisk).not.toContain('--size');
 
   // The operator has not allowed this Secret for the store yet.
   await server.client.patch(kinds.store, here.ref('bucket'), {
