@@ -11,6 +11,7 @@ import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import type { Browser, PageScreenshotOptions } from 'playwright-core';
+import { findCondition } from '../../../src/api/conditions.ts';
 import { apiVersion } from '../../../src/api/meta.ts';
 import { systemClock } from '../../../src/base/clock.ts';
 import { createLog } from '../../../src/base/log.ts';
@@ -88,6 +89,13 @@ const create = (type: ResourceType, name: string, spec: object, namespace = 'sho
 const once = <T extends KubeObject>(type: ResourceType<T>, name: string, holds: (object: Live<T>) => unknown) =>
   until(`${type.kind} ${name}`, async () => server.client.get(type, shop(name)).then((one) => !!holds(one) && one), {
     seen: async () => JSON.stringify(await server.client.get(type, shop(name))),
+  });
+/** By the operator's clock, each restore has waited for hours, so it asks whether it is still wanted. */
+const answerUntil = (name: string, reason: string) =>
+  once(kinds.restore, name, ({ spec, status: { acknowledge, conditions } = {} }) => {
+    if (acknowledge && acknowledge !== spec.acknowledge)
+      server.client.patch(kinds.restore, shop(name), { spec: { acknowledge } }).catch(() => {});
+    return findCondition(conditions, 'Complete')?.reason === reason;
   });
 const url = (hash = '') => `http://127.0.0.1:${port}/${hash}`;
 const asking = (path: string, token = tokens.all) => fetch(url(`api/${path}`), { headers: { [TOKEN_HEADER]: token } });
@@ -376,15 +384,17 @@ test('two tabs follow a restore by themselves, and markup in its message stays t
   // This one comes first. The operator's clock is ahead, so a restore after another would seem to have waited for it.
   const source = { moment: { clusterName: 'orders', before: { deletionOf: markup } } };
   await create(kinds.restore, 'typo', { source, target: { cluster: { name: 'orders' } } });
-  await once(kinds.restore, 'typo', ({ status }) => status?.completionTime);
+  await answerUntil('typo', 'Rejected');
   await create(kinds.restore, 'rehearsal', {
     source: { snapshotName: 'later' },
     target: { cluster: { name: 'orders' } },
   });
   await list.page.getByRole('heading', { name: 'Restore rehearsal of orders in shop' }).waitFor();
+  await answerUntil('rehearsal', 'SnapshotNotFound');
   // The operator's clock is hours ahead, so the restore has waited too long for its snapshot.
   await one.page.getByRole('heading', { name: 'Restore rehearsal waits: snapshot not found' }).waitFor();
   await create(kinds.snapshot, 'later', { clusterName: 'orders', storeName: 'nearby' });
+  await answerUntil('rehearsal', 'Succeeded');
   await shows('both restores', async () =>
     expect((await list.rows('Restores and recoveries that have ended')).map((row) => row.slice(0, 2)).sort()).toEqual([
       ['rehearsal shop', expect.stringMatching(/^Succeeded /)],
