@@ -32,9 +32,16 @@ const emulators = {
 async function saveAndVerify(cloud: keyof typeof emulators, url: string, program: Pods['program']) {
   await using emulator = await emulators[cloud]();
   const store = { ...emulator.credentials, RAFTSMAN_STORE: JSON.stringify({ ...emulator.spec, compression: 'Zstd' }) };
-  const [pods, key] = [{ engine: 'Embedded', store, program } as const, `--key=${prefix}a.snap`];
-  const save = await runJob(pods, ['save', `--endpoints=${url}`, '--cluster=demo', key]);
-  return { save, verify: await runJob(pods, ['verify', key]) };
+  const [pods, key] = [{ engine: 'Embedded', store, program } as const, `${prefix}a.snap`];
+  // The last release takes flags.
+  const save = await runJob(
+    pods,
+    program
+      ? ['save', `--endpoints=${url}`, '--cluster=demo', `--key=${key}`]
+      : { verb: 'save', endpoints: [url], cluster: 'demo', key },
+  );
+  const verify = await runJob(pods, program ? ['verify', `--key=${key}`] : { verb: 'verify', key, engine: 'Embedded' });
+  return { save, verify };
 }
 
 async function compare(cloud: keyof typeof emulators, url: string, rounds: number): Promise<Verdict[]> {

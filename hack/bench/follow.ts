@@ -8,7 +8,9 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { changesPrefix, toArchivesPrefix } from '../../src/archives/changes/change-keys.ts';
 import { listChanges } from '../../src/archives/changes/list-changes.ts';
-import { type FollowedCluster, parseFollowReport } from '../../src/archives/contract/follow-report.ts';
+import { parseFollowReport } from '../../src/archives/contract/follow-report.ts';
+import type { FollowedCluster } from '../../src/archives/contract/job-requests.ts';
+import { formatRequest } from '../../src/archives/contract/job-requests.ts';
 import { openStore } from '../../src/archives/stores/open-store.ts';
 import { EtcdClient } from '../../src/etcd/client.ts';
 import { type S3Server, startS3 } from '../../test/archives/stores/s3/versitygw.ts';
@@ -64,7 +66,7 @@ interface Pod {
 async function withPod<T>(s3: S3Server, clusters: readonly FollowedCluster[], work: (pod: Pod) => Promise<T>) {
   const [port, folder] = [await freePort(), temporaryFolder('raftsman-bench-follow-')];
   const { spec, environment } = describeStore(s3);
-  const command = [process.execPath, mainFile, 'job', 'follow', `--spool=${folder}`];
+  const command = [process.execPath, mainFile, 'job', ...formatRequest({ verb: 'follow', clusters, spool: folder })];
   const pod = start('nice', ['-n', `${jobNiceness}`, ...command], {
     stdio: 'ignore',
     env: {
@@ -75,7 +77,6 @@ async function withPod<T>(s3: S3Server, clusters: readonly FollowedCluster[], wo
       MALLOC_ARENA_MAX: '2',
       MALLOC_MMAP_THRESHOLD_: '16384',
       MALLOC_TOP_PAD_: '0',
-      RAFTSMAN_CLUSTERS: JSON.stringify(clusters),
       RAFTSMAN_STORE: JSON.stringify(spec),
       RAFTSMAN_PROGRESS_PORT: `${port}`,
     },
@@ -175,19 +176,13 @@ export async function benchFollowAtRest(): Promise<readonly Verdict[]> {
   for (const [name, content] of Object.entries({ 'ca.crt': ca, 'tls.crt': cert, 'tls.key': key }))
     writeFileSync(join(tlsDir, name), content!);
   const measure = async (s3: S3Server, length: number) => {
-    const clusters = Array.from({ length }, () => ({ ...describeCluster('Etcd', etcd.urls), tlsDir }));
+    const clusters = Array.from({ length }, () => ({ ...describeCluster('Etcd', etcd.urls), tlsDirs: [tlsDir] }));
     // Without a snapshot, a cluster is not at rest: the pod looks for one.
     const { spec, environment } = describeStore(s3);
     const job = jobsOf(spec, environment, tlsDir);
     for (const { prefix, endpoints } of clusters) {
       const key = `${toArchivesPrefix(prefix)}base-00000000.snap`;
-      const saved = await job(
-        'save',
-        `--key=${key}`,
-        '--engine=Etcd',
-        `--endpoints=${endpoints}`,
-        `--tls-dir=${tlsDir}`,
-      );
+      const saved = await job({ verb: 'save', key, engine: 'Etcd', endpoints, tlsDirs: [tlsDir] });
       if (saved.status !== 0) throw new Error(`no snapshot: ${JSON.stringify(saved.outcome)}`);
     }
     return withPod(s3, clusters, async ({ pid, catchUp }) => {

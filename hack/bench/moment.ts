@@ -1,6 +1,7 @@
 /** What a restore to a time costs in all its pods, with one member, beside the way by hand. */
 
 import { join } from 'node:path';
+import type { JobRequest } from '../../src/archives/contract/job-requests.ts';
 import { writeChangeObjects } from './archived-changes.ts';
 import type { EngineName } from './bare.ts';
 import { withConfinements } from './confine.ts';
@@ -17,7 +18,7 @@ const CHANGES_PER_MEGABYTE = 20;
 
 interface Backup {
   readonly pods: Pods;
-  readonly job: readonly string[];
+  readonly job: JobRequest<'moment'>;
   readonly stateBytes: number;
 }
 
@@ -33,17 +34,17 @@ const withFilled = <T>(engine: EngineName, megabytes: number, use: (url: string)
 
 async function backUp(pods: Pods, folder: string, megabytes: number): Promise<Backup> {
   const { engine } = pods;
-  const flags = [`--engine=${engine}`, `--key=${prefix}a-00000000.snap`];
+  const archive = { engine, key: `${prefix}a-00000000.snap` };
   const { result } = await withFilled(engine, megabytes, (url) =>
-    runJob(pods, ['save', `--endpoints=${url}`, ...flags]),
+    runJob(pods, { verb: 'save', endpoints: [url], ...archive }),
   );
-  await runJob(pods, ['verify', '--note=Checksum', ...flags]);
+  await runJob(pods, { verb: 'verify', note: 'Checksum', ...archive });
   const { clusterId = '', revision = 0, createdAt = '', stateBytes = 0 } = result;
   const [time, count] = [Date.parse(createdAt), Math.round(CHANGES_PER_MEGABYTE * megabytes)];
   // All within a second, since a Job refuses a time in the future.
   const span = { first: revision + 1, count, from: time, apartMs: 1000 / count };
   await writeChangeObjects(folder, { prefix, engine, clusterId, revision, time }, span);
-  return { pods, stateBytes, job: ['moment', `--prefix=${prefix}`, `--time=${new Date(time + 990).toISOString()}`] };
+  return { pods, stateBytes, job: { verb: 'moment', prefix, moment: { kind: 'time', time: time + 990 } } };
 }
 
 export const benchMoment = (rounds: number, engines: readonly EngineName[], megabytes: number) =>

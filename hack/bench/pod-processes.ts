@@ -2,12 +2,14 @@
 
 import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type ArchiveResult, parseOutcome } from '../../src/archives/contract/job-result.ts';
+import { formatRequest, type JobRequest } from '../../src/archives/contract/job-requests.ts';
+import type { ArchiveResult } from '../../src/archives/contract/job-result.ts';
 import { bulkMemory } from '../../src/engines/member-containers.ts';
 import { EtcdClient } from '../../src/etcd/client.ts';
 import { volumeStore } from '../../test/engines/etcd/pods.ts';
 import { freePorts } from '../../test/setup/ports.ts';
 import { until } from '../../test/setup/until.ts';
+import { parseOutcome } from '../../test/tools/jobs/job-arguments.ts';
 import type { EngineName } from './bare.ts';
 import { memberEnvironment } from './memory.ts';
 import { kill, output, removeFolder, start, temporaryFolder } from './owned.ts';
@@ -18,7 +20,7 @@ import { timed, watched } from './timed.ts';
 export const prefix = 'bench/demo/';
 const MIB = 2 ** 20;
 /** As the operator sets it for the members' quota. */
-const compactAbove = '--compact-above=7200000000';
+const compactAbove = 7_200_000_000;
 
 export interface Pods {
   readonly engine: EngineName;
@@ -63,14 +65,15 @@ function bundle() {
 /** `peak` is in MiB. */
 export const runJob = (
   { store, wrap, program }: Pods,
-  args: readonly string[],
+  asked: JobRequest | readonly string[],
   more: NodeJS.ProcessEnv = {},
   onLook?: (pid: number) => void,
 ) =>
   withFolder(async (folder) => {
     const end = join(folder, 'result.json');
     const image = await bundle();
-    const isPlainFetch = args[0] === 'fetch' && !args.includes(compactAbove);
+    const args = 'verb' in asked ? formatRequest(asked) : asked;
+    const isPlainFetch = args[0] === 'fetch' && !args.includes(`--compact-above=${compactAbove}`);
     const bulk = Object.fromEntries(isPlainFetch ? [] : bulkMemory.map(({ name, value }) => [name, value]));
     const env = {
       ...image.env,
@@ -86,7 +89,7 @@ export const runJob = (
     return {
       seconds,
       peak,
-      result: (args[0] === 'prepare' ? undefined : parseOutcome(readFileSync(end, 'utf8'))) as ArchiveResult,
+      result: (args[0] === 'prepare' ? undefined : parseOutcome(args[0], readFileSync(end, 'utf8'))) as ArchiveResult,
     };
   });
 
@@ -152,18 +155,18 @@ export type RestoreFigures = Readonly<Record<'moment' | 'data' | 'start' | 'all'
 /** Runs the Job that verifies the source, a member's init container, and the member up to its first write. */
 export const restore = (
   pods: Pods,
-  firstJob: readonly string[],
+  firstJob: JobRequest<'moment' | 'verify'>,
   use?: (url: string, found: ArchiveResult) => Promise<void>,
 ): Promise<RestoreFigures> =>
   withFolder(async (folder) => {
     const [{ engine }, place] = [pods, await placeIn(folder)];
     const fetched = join(place.dataDir, 'fetched');
     if (engine === 'Embedded') mkdirSync(place.dataDir);
-    const ofMoment = firstJob[0] === 'moment' ? [compactAbove] : [];
-    const first = await runJob(pods, [...firstJob, `--engine=${engine}`, ...ofMoment]);
+    const ofMoment = firstJob.verb === 'moment' && { compactAbove };
+    const first = await runJob(pods, { ...firstJob, engine, ...ofMoment });
     const { key, checksum, changes, revision } = first.result;
     const archive = [`--key=${key}`, `--checksum=${checksum}`];
-    if (changes) archive.push(`--changes=${changes.folder}`, `--until=${revision}`, compactAbove);
+    if (changes) archive.push(`--changes=${changes.folder}`, `--until=${revision}`, `--compact-above=${compactAbove}`);
     let disk = 0;
     const look = (pid: number) => {
       disk = Math.max(disk, diskBytesOf(pid, folder) / MIB);

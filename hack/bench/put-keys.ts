@@ -1,6 +1,9 @@
 /** Measures how soon a Job has put 100,000 keys back, and whether a client that writes meanwhile is refused. */
+
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { EngineType } from '../../src/api/engine.ts';
+import { formatRequest, type RequestOf } from '../../src/archives/contract/job-requests.ts';
 import type { PutBackResult } from '../../src/archives/contract/job-result.ts';
 import { EtcdClient } from '../../src/etcd/client.ts';
 import { putOp } from '../../src/etcd/requests.ts';
@@ -53,23 +56,27 @@ async function measure({ engine, endpoints }: Members, folder: string) {
     }
     const { header } = await client.deleteRange({ key: Buffer.from('/shop/'), rangeEnd: Buffer.from('/shop0') });
     const message = join(folder, 'result.json');
-    const runJob = async (...flags: string[]) => {
+    const runJob = async (acknowledge?: RequestOf<'put-back'>['acknowledge']) => {
+      const request = formatRequest({
+        verb: 'put-back',
+        endpoints: urls,
+        engine: engine.type as EngineType,
+        moment: { kind: 'revision', revision: header!.revision - 1 },
+        selection: { keys: { prefix: '/shop/' } },
+        acknowledge,
+      });
       const [seconds, peak] = await watched('sh', [
         ...['-c', 'exec env "$@" 2>"$0"', join(folder, 'log')],
         ...[`RAFTSMAN_TERMINATION_LOG=${message}`, 'RAFTSMAN_PROGRESS_PORT=0', 'RAFTSMAN_CHECK_AFTER_MS=0'],
         // The heap that Node takes under a Job's default limit of 512 MiB.
-        ...[process.execPath, '--max-old-space-size=256', mainFile, 'job', 'put-back'],
-        ...[`--endpoints=${urls}`, `--engine=${engine.type}`, `--revision=${header!.revision - 1}`],
-        ...['--selection={"keys":{"prefix":"/shop/"}}', ...flags],
+        ...[process.execPath, '--max-old-space-size=256', mainFile, 'job', ...request],
       ]);
       return { seconds, peak, ...(JSON.parse(readFileSync(message, 'utf8')) as PutBackResult).putBack };
     };
     const { acknowledge, base } = await runJob();
     const stop = new AbortController();
     const writing = writeMeanwhile(client, stop.signal, 5_000);
-    const { seconds, peak, written } = await runJob(`--acknowledge=${acknowledge}`, `--base=${base}`).finally(() =>
-      stop.abort(),
-    );
+    const { seconds, peak, written } = await runJob({ plan: acknowledge, base }).finally(() => stop.abort());
     if (written?.count !== keys) throw new Error(`${written?.count} of ${keys} keys came back`);
     return { seconds, peak, ...(await writing) };
   } finally {

@@ -2,8 +2,11 @@
  * Measures what archived changes add to a restore. A restore here is what its pods run: the Job that finds and verifies
  * the moment, the init container of a member, and the member up to its first answered write. The store is a folder.
  */
+
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
+import type { Moment } from '../../src/archives/format/moment.ts';
+import { atRevision, lastMoment } from '../../test/tools/jobs/job-arguments.ts';
 import { type Base, changesPerHour, writeChangeObjects } from './archived-changes.ts';
 import type { EngineName } from './bare.ts';
 import { withDatabase } from './database.ts';
@@ -29,8 +32,8 @@ export async function benchRebuild(
       cpSync(alone, followed, { recursive: true });
       await writeChangeObjects(followed, base, { first: base.revision + 1, count: changes, from: base.time });
       const [without, more] = await compare(engine, rounds, [
-        { name: 'snapshot', store: alone, flag: '--last', revision: base.revision },
-        { name: 'with changes', store: followed, flag: '--last', revision: base.revision + changes },
+        { name: 'snapshot', store: alone, moment: lastMoment, revision: base.revision },
+        { name: 'with changes', store: followed, moment: lastMoment, revision: base.revision + changes },
       ]);
       const added = more!.map(({ all }, round) => all - without![round]!.all);
       verdicts.push(judge(rebuild[engine].added, added));
@@ -53,7 +56,7 @@ export async function benchBusy(rounds: number, engines: readonly EngineName[]):
         [0, 5, 10].map((times) => ({
           name: `${times} quotas`,
           store,
-          flag: `--revision=${base.revision + (count * times) / 10}`,
+          moment: atRevision(base.revision + (count * times) / 10),
         })),
       );
       const ratios = (to: readonly RestoreFigures[], of: (one: RestoreFigures) => number) =>
@@ -89,7 +92,7 @@ export async function benchWeek(rounds: number, engines: readonly EngineName[], 
       // A restored cluster has revisions so high that a week fits before them.
       await saveFilled(engine, empty, 1);
       let base!: Base;
-      await restoreMoment(engine, { store: empty, flag: '--last' }, async (url) => {
+      await restoreMoment(engine, { store: empty, moment: lastMoment }, async (url) => {
         base = await save(engine, url, alone);
       });
       const [count, revision] = [hours * changesPerHour, base.revision + changesPerHour];
@@ -103,11 +106,11 @@ export async function benchWeek(rounds: number, engines: readonly EngineName[], 
         from: base.time - hours * hourMs,
       });
       await writeChangeObjects(after, base, { ...week, first: revision + 1, from: base.time + hourMs });
-      const flag = `--revision=${revision}`;
+      const moment = atRevision(revision);
       const [without, ...others] = await compare(engine, rounds, [
-        { name: 'the hour', store: alone, flag, revision },
-        { name: 'week before', store: before, flag: '--last', revision },
-        { name: 'week after', store: after, flag, revision },
+        { name: 'the hour', store: alone, moment, revision },
+        { name: 'week before', store: before, moment: lastMoment, revision },
+        { name: 'week after', store: after, moment, revision },
       ]);
       const ratios = (figure: keyof RestoreFigures) =>
         without!.map((one, round) => Math.max(...others.map((other) => other[round]![figure])) / one[figure]);
@@ -118,8 +121,7 @@ export async function benchWeek(rounds: number, engines: readonly EngineName[], 
 
 interface Source {
   readonly store: string;
-  /** Names the moment. */
-  readonly flag: string;
+  readonly moment: Moment;
   /** The revision that the restore must find. */
   readonly revision?: number;
 }
@@ -142,7 +144,7 @@ async function compare(engine: EngineName, rounds: number, sources: readonly (So
 const restoreMoment = (engine: EngineName, source: Source, use?: (url: string) => Promise<void>) =>
   restore(
     { engine, store: storeIn(source.store) },
-    ['moment', `--prefix=${prefix}`, source.flag],
+    { verb: 'moment', prefix, moment: source.moment },
     async (url, { revision }) => {
       if (revision !== (source.revision ?? revision))
         throw new Error(`the Job found revision ${revision}, and not ${source.revision}`);
@@ -159,11 +161,11 @@ async function saveFilled(engine: EngineName, store: string, megabytes: number):
 }
 
 async function save(engine: EngineName, url: string, store: string): Promise<Base> {
-  const args = ['save', `--endpoints=${url}`, `--engine=${engine}`, `--key=${prefix}a-00000000.snap`];
+  const save = { verb: 'save', endpoints: [url], engine, key: `${prefix}a-00000000.snap` } as const;
   const {
     clusterId = '',
     revision = 0,
     createdAt = '',
-  } = (await runJob({ engine, store: storeIn(store) }, args)).result;
+  } = (await runJob({ engine, store: storeIn(store) }, save)).result;
   return { prefix, engine, clusterId, revision, time: Date.parse(createdAt) };
 }

@@ -129,7 +129,7 @@ function report({ shape, setting: { costs, limits }, engines, works, megabytes }
 const measureRound = ({ setting, engines, works }: Run, pods: Pods, place: MemberPlace, round: number): Promise<void> =>
   withFolder(async (folder) => {
     const { engine } = pods;
-    const [key, saved] = [`--key=${prefix}${engine}${round}-00000000.snap`, join(folder, 'saved.db')];
+    const [key, saved] = [`${prefix}${engine}${round}-00000000.snap`, join(folder, 'saved.db')];
     const restores = works.includes('restore') || works.includes('in-place');
     const saves = restores || works.includes('snapshot');
     // An etcd starts and joins without our help.
@@ -142,8 +142,8 @@ const measureRound = ({ setting, engines, works }: Run, pods: Pods, place: Membe
       await measure(`restart, ${whose}`, member.write);
       if (saves && engines.includes(engine))
         await measure(`snapshot, ${engine}`, async () => {
-          const { result } = await runJob(pods, ['save', `--endpoints=${place.url}`, `--engine=${engine}`, key]);
-          checksum = `--checksum=${result.checksum}`;
+          const { result } = await runJob(pods, { verb: 'save', endpoints: [place.url], engine, key });
+          checksum = result.checksum;
         });
       if (saves && engine === 'Etcd')
         await measure('snapshot, by hand', async () => {
@@ -155,12 +155,12 @@ const measureRound = ({ setting, engines, works }: Run, pods: Pods, place: Membe
     if (restores && engine === 'Etcd')
       await setting.measure('restore, by hand', () => restoreByHand(setting, pods, saved));
     if (!engines.includes(engine)) return;
-    const verify = ['verify', key, checksum];
+    const verify = { verb: 'verify', key, checksum } as const;
     if (works.includes('restore'))
       await setting.measure(`restore, ${engine}`, () => restoreAndCompare(setting, pods, verify));
     if (works.includes('in-place')) {
       // Clients still write while this Job runs.
-      const { result } = await runJob(pods, [...verify, `--engine=${engine}`]);
+      const { result } = await runJob(pods, { ...verify, engine });
       await measureInPlace(setting, `in-place, ${engine}`, pods, place, result);
     }
   });

@@ -3,6 +3,7 @@
 import { existsSync } from 'node:fs';
 import { totalmem } from 'node:os';
 import { join } from 'node:path';
+import type { JobRequest } from '../../src/archives/contract/job-requests.ts';
 import { openEngine } from '../../src/engines/register.ts';
 import { readRestoredFingerprint } from '../../src/engines/restored-fingerprint.ts';
 import { type Allowance, type Confine, cloudVolume } from './confine.ts';
@@ -97,7 +98,7 @@ export const restoreByHand = (setting: Setting, pods: Pods, saved: string): Prom
   });
 
 /** Ends with the operator's comparison. */
-export const restoreAndCompare = (setting: Setting, pods: Pods, firstJob: readonly string[]) =>
+export const restoreAndCompare = (setting: Setting, pods: Pods, firstJob: JobRequest<'moment' | 'verify'>) =>
   restore(pods, firstJob, async (url, archive) => {
     const { engine } = pods;
     const [asker, archived] = [openEngine(engine), { ...archive, revision: archive.revision! }];

@@ -136,9 +136,9 @@ const containerOf = ({ spec }: Live<Pod>): Container =>
   (spec as unknown as { readonly containers: readonly [Container] }).containers[0];
 
 /** The result that the Job would report. For `save`, that of a small archive. */
-function resultOf([, verb, ...args]: readonly string[]): object {
-  const key = args.find((one) => one.startsWith('--key='))?.slice('--key='.length) ?? '';
-  if (verb === 'survey') return { key, backups: { kind: 'None' } };
+function resultOf([, verb, request = '{}']: readonly string[]): object {
+  const { key = '' } = JSON.parse(request) as { readonly key?: string };
+  if (verb === 'survey') return { backups: { kind: 'None' } };
   if (verb !== 'save') return { key };
   const checksum = `sha-256=${createHash('sha256').update(key).digest('base64')}`;
   return { key, index: 9, term: 2, revision: 1, keys: 0, sizeBytes: 1024, stateBytes: 4096, checksum };

@@ -1,7 +1,9 @@
 /** Compares the Job that archives a large Vault with the command of Vault itself. */
+
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { formatRequest } from '../../src/archives/contract/job-requests.ts';
 import { RealServer } from '../../test/engines/products/real-servers.ts';
 import { productPrograms } from '../kubernetes/products.ts';
 import { toStderr } from '../kubernetes/progress.ts';
@@ -35,8 +37,14 @@ export async function benchVault(raftsman: string, rounds: number): Promise<read
     ];
     const theirs = () =>
       watched('env', [...env, program, 'operator', 'raft', 'snapshot', 'save', `-address=${vault.url}`, file]);
-    const flags = ['--engine=Vault', `--endpoints=${vault.url}`, `--credentials-dir=${folder}`, '--key=ns/c/n.snap'];
-    const ours = () => watched('env', [...env, raftsman, 'job', 'save', ...flags]);
+    const save = formatRequest({
+      verb: 'save',
+      engine: 'Vault',
+      endpoints: [vault.url],
+      credentialsDirs: [folder],
+      key: 'ns/c/n.snap',
+    });
+    const ours = () => watched('env', [...env, raftsman, 'job', ...save]);
     const taken: { readonly ours: number; readonly theirs: number; readonly peak: number }[] = [];
     for (let round = 0; round < rounds; round++) {
       rmSync(store, { recursive: true, force: true });

@@ -54,7 +54,7 @@ function brokenRule(schema: Ruled, value: unknown): string | undefined {
  * resources: the API server has to accept that. Without it, a text only must not be empty.
  */
 export function faultIn(schema: TSchema, value: unknown, name: string, strict = false): string | undefined {
-  const { properties, required = [], description, items, additionalProperties: others } = schema as Fields;
+  const { properties, required = [], items, additionalProperties: others } = schema as Fields;
   if (items !== undefined && Array.isArray(value))
     return firstOf(value, (item, at) => faultIn(items, item, `${name}[${at}]`, strict)) ?? plainFault();
   if (properties === undefined) {
@@ -68,7 +68,7 @@ export function faultIn(schema: TSchema, value: unknown, name: string, strict = 
     const given = value[key];
     const path = `${name}.${key}`;
     if (given === undefined && required.includes(key) && field.default === undefined)
-      return `${path} is missing (${field.description})`;
+      return `${path} is missing${describe(field)}`;
     return given === undefined ? undefined : faultIn(field, given, path, strict);
   });
   return inside ?? brokenRule(schema as Ruled, value);
@@ -84,9 +84,11 @@ export function faultIn(schema: TSchema, value: unknown, name: string, strict = 
     const allowed = error.keyword === 'enum' ? `: ${error.params.allowedValues.join(', ')}` : '';
     const takes = (schema as { readonly [TAKES]?: string })[TAKES] ?? 'does not fit';
     const fits = error.keyword === 'pattern' ? `${takes}: ${JSON.stringify(value)}` : `${error.message}${allowed}`;
-    return `${field} ${value === '' ? 'must not be empty' : fits} (${description})`;
+    return `${field} ${value === '' ? 'must not be empty' : fits}${describe(schema)}`;
   }
 }
+
+const describe = ({ description }: Fields): string => (description ? ` (${description})` : '');
 
 function firstOf<T>(list: readonly T[], faultOf: (item: T, at: number) => string | undefined): string | undefined {
   for (const [at, entry] of list.entries()) {

@@ -17,10 +17,3 @@ export function findFork({ status }: AnyCluster): Fork | undefined {
   const revision = Math.max(taken.revision, status?.autoRestore?.from?.revision ?? 0);
   return { id: taken.clusterId, revision, time: taken.time };
 }
-
-export const formatFork = ({ id, revision, time }: Fork): string => `${id},${revision},${time}`;
-
-export function parseFork(flag: string): Fork | undefined {
-  const [, id, revision, time] = /^([\w-]{1,128}),(\d{1,16}),(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ)$/.exec(flag) ?? [];
-  return id && time && Date.parse(time) >= 0 ? { id, revision: Number(revision), time } : undefined;
-}

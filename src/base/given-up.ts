@@ -71,16 +71,11 @@ export function restoresOf(cluster: Cluster | undefined): Restores | undefined {
   };
 }
 
-/** For the Job that finds the newest archive of this cluster. */
-export function restoresFlag(cluster: Cluster | undefined): string[] {
-  const restores = restoresOf(cluster);
-  return restores === undefined ? [] : [`--restores=${formatRestores(restores)}`];
-}
-
+/** As the origin of a history stores them. */
 export const formatRestores = ({ since, all }: Restores): string =>
   [since, ...all.map(({ name, restored, replaced }) => `${name}:${restored}:${replaced}`)].join(',');
 
-/** Reads the value of that flag. Undefined if it has another form. */
+/** Undefined if the text has another form. */
 export function parseRestores(text: string): Restores | undefined {
   if (!/^\d{1,16}(,[^,:]+:\d{1,16}:\d{1,16})+$/.test(text)) return undefined;
   const [since, ...each] = text.split(',');

@@ -1,7 +1,9 @@
-/** Reads endpoints from the command line of people and Jobs: addresses from a flag, certificates from a folder. */
+/** Reads endpoints from a command line or a Job's request, with the certificates in their folders. */
+
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { MemberAccess } from '../archives/contract/job-requests.ts';
 import { parsePassword } from '../base/bare-text.ts';
 import { EngineError } from '../base/engine-error.ts';
 import { socketFileIn } from '../etcd/endpoint.ts';
@@ -27,16 +29,15 @@ export function parseEndpoints(text: string): Endpoint[] {
 }
 
 /**
- * Adds the client's certificate and the CA that it trusts, from the files that Kubernetes makes of a Secret. `folders`
- * is one folder, or several separated by commas: the first with a certificate counts.
+ * Adds the client's certificate and the CA that it trusts, from the files that Kubernetes makes of a Secret. The first
+ * folder with a certificate counts.
  */
 export async function withCertificates(
   endpoints: readonly Endpoint[],
-  folders: string | undefined,
+  folders: readonly string[] | undefined,
 ): Promise<Endpoint[]> {
   if (folders === undefined) return [...endpoints];
-  const hasOne = (each: string) => existsSync(join(each, 'tls.crt'));
-  const folder = [folders, ...folders.split(',')].find(hasOne);
+  const folder = folders.find((each) => existsSync(join(each, 'tls.crt')));
   if (folder === undefined)
     throw new Error(
       `there is no tls.crt in ${folders}: --tls-dir takes the folder with tls.crt, tls.key and ca.crt of the Secret CLUSTER-client-tls`,
@@ -47,42 +48,23 @@ export async function withCertificates(
   return endpoints.map(({ url }) => ({ url, tls: { ca: ca!, cert: cert!, key: key! } }));
 }
 
-/**
- * Adds the certificates, and the user with a password, that are in `folders`, separated by commas. The first of each
- * counts.
- */
-export async function withCredentials(
-  endpoints: readonly Endpoint[],
-  folders: string | undefined,
-  serverName: string | undefined,
-): Promise<Endpoint[]> {
-  const { tls, user } = accessIn(await givenIn(folders), serverName);
-  return endpoints.map((endpoint) => ({
+export async function readEndpoints(access: MemberAccess): Promise<Endpoint[]> {
+  const { endpoints, tlsDirs, credentialsDirs, serverName, rootPasswordFile: file } = access;
+  const secured = await withCertificates(parseEndpoints(endpoints.join()), tlsDirs);
+  const { tls, user } = accessIn(await givenIn(credentialsDirs), serverName);
+  const root = file && existsSync(file) ? { name: 'root', password: parsePassword(await readFile(file)) } : undefined;
+  return secured.map((endpoint) => ({
     ...endpoint,
     tls: tls ? { ...endpoint.tls, ...tls } : endpoint.tls,
-    user: user ?? endpoint.user,
+    user: root ?? user,
   }));
 }
 
-/** The flags by which a Job is told how to reach members. */
-export type AccessFlags = Readonly<
-  Partial<Record<'endpoints' | 'tls-dir' | 'credentials-dir' | 'root-password-file' | 'server-name', string>>
->;
-
-export async function readEndpoints(given: AccessFlags): Promise<Endpoint[]> {
-  const secured = await withCertificates(parseEndpoints(given.endpoints ?? ''), given['tls-dir']);
-  const endpoints = await withCredentials(secured, given['credentials-dir'], given['server-name']);
-  const file = given['root-password-file'];
-  if (file === undefined || !existsSync(file)) return endpoints;
-  const user = { name: 'root', password: parsePassword(await readFile(file)) };
-  return endpoints.map((endpoint) => ({ ...endpoint, user }));
-}
-
-/** The files of each of `folders`, separated by commas. */
-export function givenIn(folders: string | undefined): Promise<Given[]> {
+/** The files of each folder. */
+export function givenIn(folders: readonly string[] = []): Promise<Given[]> {
   const given = async (folder: string): Promise<Given> => {
     const there = [...new Set([...credentialKeys, ...productKeys])].filter((key) => existsSync(join(folder, key)));
     return Object.fromEntries(await Promise.all(there.map(async (key) => [key, await readFile(join(folder, key))])));
   };
-  return Promise.all((folders?.split(',') ?? []).map(given));
+  return Promise.all(folders.map(given));
 }

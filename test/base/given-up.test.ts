@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import * as fc from 'fast-check';
-import { givenUpBy, parseRestores, restoresFlag, restoresOf } from '../../src/base/given-up.ts';
+import { formatRestores, givenUpBy, parseRestores, restoresOf } from '../../src/base/given-up.ts';
 import { raisedAbove } from '../../src/base/lineage.ts';
 
 const creationTimestamp = '2026-11-22T00:00:00Z';
@@ -56,16 +56,16 @@ test('a note stays if the cluster is gone, is a later one, or has forgotten the 
   expect(givenUpBy(restoresOf(clusterAfter(['oops', 200, 300])), older)).toBe('oops');
 });
 
-test('a Job reads from its flag what the cluster remembers, and nothing from a damaged flag', async () => {
+test('what a cluster remembers is read back from an origin, and nothing from a damaged one', async () => {
   const restore = fc.tuple(fc.stringMatching(/^[a-z0-9.-]{1,52}$/), fc.maxSafeNat(), fc.maxSafeNat());
   await fc.assert(
     fc.property(fc.array(restore, { minLength: 1 }), fc.constantFrom(',', ':', ',x', 'x'), (all, damage) => {
       const cluster = clusterAfter(...all);
-      const value = restoresFlag(cluster)[0]!.replace('--restores=', '');
+      const value = formatRestores(restoresOf(cluster)!);
       expect(parseRestores(value)).toEqual(restoresOf(cluster));
       expect([parseRestores(`${value}${damage}`), parseRestores(`${damage}${value}`)]).toEqual([undefined, undefined]);
     }),
     { seed: 7 },
   );
-  expect([restoresFlag(undefined), restoresFlag(clusterAfter())]).toEqual([[], []]);
+  expect([restoresOf(undefined), restoresOf(clusterAfter())]).toEqual([undefined, undefined]);
 });

@@ -79,11 +79,11 @@ test('a Job whose pod is refused at first takes its snapshot in the same pod', a
   const [member, port] = [await startSingle(), await freePort()];
   const asked = jest.spyOn(dns, 'lookup');
   const pod = { KUBERNETES_SERVICE_HOST: '127.0.0.1', RAFTSMAN_STORE_MOUNT: newFolder() };
-  const saving = jobsOf({ volume: { claimName: 'a' } }, pod, newFolder())(
-    'save',
-    `--endpoints=http://localhost:${port}`,
-    '--key=a',
-  );
+  const saving = jobsOf(
+    { volume: { claimName: 'a' } },
+    pod,
+    newFolder(),
+  )({ verb: 'save', endpoints: [`http://localhost:${port}`], key: 'a' });
   try {
     await until(async () => asked.mock.calls.filter(([name]) => name === 'localhost').length >= 3);
     await listen(port, (socket) =>

@@ -1,7 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
-import { withCertificates, withCredentials } from '../../src/engines/endpoints.ts';
+import { readEndpoints, withCertificates } from '../../src/engines/endpoints.ts';
 import { newFolder } from '../setup/folder.ts';
 
 const root = newFolder();
@@ -15,13 +15,13 @@ function folder(name: string): string {
 
 test('of several folders, the first with a certificate counts, and a name may contain a comma', async () => {
   const [one, two, odd] = [folder('one'), folder('two'), folder('o,dd')];
-  const certificate = async (folders: string) => {
+  const certificate = async (...folders: string[]) => {
     const [endpoint] = await withCertificates([{ url: 'https://m:2379' }], folders);
     return Buffer.from(endpoint!.tls!.cert!).toString();
   };
   expect(await certificate(one)).toBe('one tls.crt');
-  expect(await certificate(`${one},${two}`)).toBe('one tls.crt');
-  expect(await certificate(`${join(root, 'none')},${two}`)).toBe('two tls.crt');
+  expect(await certificate(one, two)).toBe('one tls.crt');
+  expect(await certificate(join(root, 'none'), two)).toBe('two tls.crt');
   expect(await certificate(odd)).toBe('o,dd tls.crt');
   await expect(certificate(join(root, 'none'))).rejects.toThrow(/no tls\.crt in .*none: --tls-dir takes the folder/);
   expect(await withCertificates([{ url: 'http://m:2379' }], undefined)).toEqual([{ url: 'http://m:2379' }]);
@@ -32,7 +32,13 @@ test('of each file, the one in the first folder counts', async () => {
   mkdirSync(user);
   for (const [file, text] of Object.entries({ 'ca.crt': 'CA', username: 'u\n', password: 'p' }))
     writeFileSync(join(user, file), text);
-  expect(await withCredentials([{ url: 'https://m:2379' }], `${join(root, 'none')},${user},${all}`, 'etcd')).toEqual([
+  expect(
+    await readEndpoints({
+      endpoints: ['https://m:2379'],
+      credentialsDirs: [join(root, 'none'), user, all],
+      serverName: 'etcd',
+    }),
+  ).toEqual([
     {
       url: 'https://m:2379',
       tls: {

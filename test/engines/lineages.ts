@@ -19,6 +19,7 @@ import { patientClient } from '../etcd/client.ts';
 import { bytes, textOf } from '../member/members.ts';
 import { newFolder } from '../setup/folder.ts';
 import { until } from '../setup/until.ts';
+import { toArguments } from '../tools/jobs/job-arguments.ts';
 import { volumeStore } from './etcd/pods.ts';
 
 /** Three members, each with a disk of its own. */
@@ -245,8 +246,13 @@ export async function takeUpArchive(members: Members, number: number): Promise<v
     await client.put({ key: bytes('unwanted'), value: bytes('1') });
     const { env, list } = volumeStore(store);
     const job = { ...env, RAFTSMAN_TERMINATION_LOG: join(store, 'termination.json'), RAFTSMAN_PROGRESS_PORT: '0' };
-    const flags = [`--endpoints=${members.endpoint(names[0]!).url}`, `--engine=${engine.type}`, '--key=a.snap'];
-    expect(await runJob(['save', ...flags], job, { stdout: () => {}, stderr: () => {} })).toBe(0);
+    const save = toArguments({
+      verb: 'save',
+      endpoints: [members.endpoint(names[0]!).url],
+      engine: engine.type,
+      key: 'a.snap',
+    });
+    expect(await runJob(save, job, { stdout: () => {}, stderr: () => {} })).toBe(0);
     await client.deleteRange({ key: bytes('\0'), rangeEnd: bytes('\0') });
 
     const last = await shut(members);
@@ -335,8 +341,13 @@ export async function takeUntouchedAndComeLate(members: Members, code: string): 
   const store = newFolder();
   const { env, list } = volumeStore(store);
   const job = { ...env, RAFTSMAN_TERMINATION_LOG: join(store, 'termination.json'), RAFTSMAN_PROGRESS_PORT: '0' };
-  const flags = [`--endpoints=${members.endpoint(first).url}`, `--engine=${engine.type}`, '--key=a.snap'];
-  expect(await runJob(['save', ...flags], job, { stdout: () => {}, stderr: () => {} })).toBe(0);
+  const save = toArguments({
+    verb: 'save',
+    endpoints: [members.endpoint(first).url],
+    engine: engine.type,
+    key: 'a.snap',
+  });
+  expect(await runJob(save, job, { stdout: () => {}, stderr: () => {} })).toBe(0);
   const seen = await shut(members);
   await everywhere(members, (name) => members.kill(name));
   const revision = raisedAbove(seen, seen);
@@ -364,8 +375,13 @@ export async function renewWithinRoom(members: Members): Promise<void> {
   const store = newFolder();
   const { env, list } = volumeStore(store);
   const job = { ...env, RAFTSMAN_TERMINATION_LOG: join(store, 'termination.json'), RAFTSMAN_PROGRESS_PORT: '0' };
-  const flags = [`--endpoints=${members.endpoint(first).url}`, `--engine=${engine.type}`, '--key=a.snap'];
-  expect(await runJob(['save', ...flags], job, { stdout: () => {}, stderr: () => {} })).toBe(0);
+  const save = toArguments({
+    verb: 'save',
+    endpoints: [members.endpoint(first).url],
+    engine: engine.type,
+    key: 'a.snap',
+  });
+  expect(await runJob(save, job, { stdout: () => {}, stderr: () => {} })).toBe(0);
   const { stateBytes } = JSON.parse(readFileSync(job.RAFTSMAN_TERMINATION_LOG, 'utf8'));
   for (const [number, fromArchive] of [
     [2, false],

@@ -2,6 +2,7 @@
  * What holds for the locks and elections of `etcdctl` when other data replace a cluster's, with members of every
  * engine.
  */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -18,6 +19,7 @@ import { patientFlags } from '../etcd/etcdctl.ts';
 import { bytes, textOf } from '../member/members.ts';
 import { newFolder } from '../setup/folder.ts';
 import { until } from '../setup/until.ts';
+import { toArguments } from '../tools/jobs/job-arguments.ts';
 import { volumeStore } from './etcd/pods.ts';
 import { begin, type Members, shut } from './lineages.ts';
 
@@ -100,11 +102,16 @@ export class LockedCluster {
     const { env, list } = volumeStore(store);
     const job = { ...env, RAFTSMAN_TERMINATION_LOG: join(store, 'termination.json'), RAFTSMAN_PROGRESS_PORT: '0' };
     const key = `${this.lineage}.snap`;
-    const flags = [`--endpoints=${this.#endpoints[0]!.url}`, `--engine=${this.#members.engine.type}`, `--key=${key}`];
+    const save = toArguments({
+      verb: 'save',
+      endpoints: [this.#endpoints[0]!.url],
+      engine: this.#members.engine.type,
+      key,
+    });
     // The member that sends the snapshot has applied all writes.
     const first = patientClient({ endpoints: [this.#endpoints[0]!.url] });
     await first.range({ key: bytes('any') }).finally(() => first.close());
-    expect(await runJob(['save', ...flags], job, { stdout: () => {}, stderr: () => {} })).toBe(0);
+    expect(await runJob(save, job, { stdout: () => {}, stderr: () => {} })).toBe(0);
     this.#members.archive = { key, env: list, volumeMounts: [], volumes: [] };
     return { archive: { key } };
   }

@@ -9,6 +9,7 @@ import { etcdctl } from '../etcd/etcdctl.ts';
 import { startSingle } from '../etcd/single.ts';
 import { loneElections } from '../setup/elections.ts';
 import { newFolder } from '../setup/folder.ts';
+import { toArguments } from '../tools/jobs/job-arguments.ts';
 import { openData } from './data.ts';
 
 test('has its keys with all that belongs to them, its leases and its users', async () => {
@@ -35,8 +36,8 @@ test('has its keys with all that belongs to them, its leases and its users', asy
     await ctl('user', 'grant-role', 'anna', 'reader');
     const held = await source.engine.fingerprint(endpoint);
     const job = { ...env, RAFTSMAN_TERMINATION_LOG: join(folder, 'termination.json'), RAFTSMAN_PROGRESS_PORT: '0' };
-    const flags = [`--endpoints=${endpoint.url}`, '--engine=Etcd', '--key=a.snap'];
-    expect(await runJob(['save', ...flags], job, { stdout: () => {}, stderr: () => {} })).toBe(0);
+    const save = toArguments({ verb: 'save', endpoints: [endpoint.url], engine: 'Etcd', key: 'a.snap' });
+    expect(await runJob(save, job, { stdout: () => {}, stderr: () => {} })).toBe(0);
 
     const revision = etcdProfile.restoredRevision(held.revision);
     const state = await openData(join(folder, 'm1'), [

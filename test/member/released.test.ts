@@ -5,12 +5,12 @@
  *
  * @needs tar
  */
+
 import { execFileSync } from 'node:child_process';
 import { createReadStream } from 'node:fs';
 import { cp, mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from '@jest/globals';
-import { parseOutcome } from '../../src/archives/contract/job-result.ts';
 import { verifyAnyForm } from '../../src/archives/state/verify-any-form.ts';
 import { EmbeddedEngine } from '../../src/engines/embedded/embedded-engine.ts';
 import type { KeyValues } from '../../src/member/state/kv.ts';
@@ -18,6 +18,7 @@ import { runJob } from '../../src/tools/jobs/job-command.ts';
 import { startSingle } from '../etcd/single.ts';
 import { newFolder } from '../setup/folder.ts';
 import { archive } from '../tools/archive/run.ts';
+import { parseOutcome, toArguments } from '../tools/jobs/job-arguments.ts';
 import { everyKey, openData } from './data.ts';
 
 const testdata = join(import.meta.dirname, 'testdata');
@@ -80,8 +81,8 @@ test('an archive in a store: its verification finds the hash that today’s memb
     RAFTSMAN_PROGRESS_PORT: '0',
   };
   const said = { stdout: () => {}, stderr: () => {} };
-  expect(await runJob(['verify', '--key=a.snap', '--engine=Embedded'], env, said)).toBe(0);
-  const outcome = parseOutcome(await readFile(env.RAFTSMAN_TERMINATION_LOG, 'utf8'));
+  expect(await runJob(toArguments({ verb: 'verify', key: 'a.snap', engine: 'Embedded' }), env, said)).toBe(0);
+  const outcome = parseOutcome('verify', await readFile(env.RAFTSMAN_TERMINATION_LOG, 'utf8'));
 
   const member = await startSingle();
   const engine = new EmbeddedEngine();

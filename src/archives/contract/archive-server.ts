@@ -6,5 +6,5 @@
  */
 export const SERVER_PORT = 6443;
 
-/** The files in the folder of `--access-dir`, and the keys of the Secret that has them. */
+/** The files in the folder `accessDir` of its request, and the keys of the Secret that has them. */
 export const accessFiles = { certificate: 'tls.crt', key: 'tls.key', token: 'token' } as const;

@@ -1,55 +1,12 @@
-/**
- * What the operator tells `raftsman job follow`, and what that pod reports at `GET /changes`. Neither has keys or
- * values of a cluster.
- */
+/** What the pod of `raftsman job follow` reports at `GET /changes`. It has no keys or values of a cluster. */
 import * as Type from 'typebox';
 import { Check } from 'typebox/schema';
+import { count, name, parseJson, time } from './shapes.ts';
 
-/** Has the clusters, as JSON, where there is no `--clusters`. */
-export const CLUSTERS_VARIABLE = 'RAFTSMAN_CLUSTERS';
 /** On the port of `/progress`. */
 export const REPORT_PATH = '/changes';
-/** The most that waits in `--spool` while the store is away, for all clusters together. */
+/** The most that waits in the spool while the store is away, for all clusters together. */
 export const SPOOL_BYTES = 1024 ** 3;
-
-const name = Type.String({ minLength: 1 });
-const days = Type.Integer({ minimum: 1 });
-const count = Type.Integer({ minimum: 0 });
-/** RFC 3339, by the pod's clock. */
-const time = Type.String({ format: 'date-time' });
-
-export const followedClusterSchema = Type.Object({
-  name,
-  /** From `changesPrefix`. */
-  prefix: name,
-  engine: name,
-  /** The URLs of the members for clients. */
-  endpoints: Type.Array(name, { minItems: 1 }),
-  /** As `--tls-dir` of `save`: one folder, or several separated by commas. */
-  tlsDir: Type.Optional(name),
-  credentialsDirs: Type.Optional(Type.Array(name)),
-  rootPasswordFile: Type.Optional(name),
-  serverName: Type.Optional(name),
-  everySeconds: Type.Number({ exclusiveMinimum: 0 }),
-  keepDays: days,
-  lockDays: Type.Optional(days),
-  /** Objects from before this time are neither deleted nor merged. */
-  keepsBefore: Type.Optional(time),
-  /** Folders that a restore is reading: nothing in them is deleted for its age. */
-  heldFolders: Type.Optional(Type.Array(name)),
-  /** `store`: the number of a further store, from 1. Its variables begin with `COPY1_`, and so on. */
-  copies: Type.Optional(
-    Type.Array(
-      Type.Object({
-        store: Type.Integer({ minimum: 1 }),
-        keepDays: Type.Optional(days),
-        lockDays: Type.Optional(days),
-        keepsBefore: Type.Optional(time),
-      }),
-    ),
-  ),
-});
-export type FollowedCluster = Type.Static<typeof followedClusterSchema>;
 
 /**
  * The revisions between `afterRevision` and `nextRevision` cannot be restored. They were written between `from` and
@@ -132,10 +89,6 @@ export type FollowReport = Type.Static<typeof reportSchema>;
 
 /** Reads an answer of `/changes`; undefined when it is none. */
 export function parseFollowReport(body: string): FollowReport | undefined {
-  try {
-    const value: unknown = JSON.parse(body);
-    return Check(reportSchema, value) ? (value as FollowReport) : undefined;
-  } catch {
-    return undefined;
-  }
+  const value = parseJson(body);
+  return Check(reportSchema, value) ? (value as FollowReport) : undefined;
 }

@@ -1,451 +1,321 @@
+/** What each verb of `raftsman job` reports, and how the operator reads it. */
+import * as Type from 'typebox';
+import { Check } from 'typebox/schema';
 import { isObject } from '../../base/is-object.ts';
 import { inHex } from '../format/checksum.ts';
-import { type EtcdStateFacts, parseStateFacts } from '../format/etcd-state-facts.ts';
 import type { KindCount, Seal } from '../format/types.ts';
 import type { PackedContents } from '../stores/packed-archives.ts';
 import type { TrialResult } from '../stores/store-trial.ts';
 import type { FoundBackups } from './found-backups.ts';
+import type { Phase } from './job-outcome.ts';
+import type { Verb } from './job-requests.ts';
+import { flag, list, parseJson, passedOn, shape, text } from './shapes.ts';
+
+/** Any number counts: a Job's work must not be lost for a fraction in an estimate. */
+const count = Type.Number();
+
+const progress = shape(
+  {
+    phase: Type.Unsafe<Phase>(text),
+    /** Bytes of state handled so far (save), of the archive (copy, verify, fetch). While put-back writes: keys. */
+    bytes: count,
+  },
+  {
+    totalBytes: count,
+    /** Whole number, 0 to 100; 100 only when the job is done. Absent while the total is unknown. */
+    percent: count,
+  },
+);
+export type JobProgress = Type.Static<typeof progress>;
+
+/** `permanent`: a retry is pointless. */
+const failure = shape({ error: shape({ code: text, message: text, permanent: flag }) });
+export type JobFailure = Type.Static<typeof failure>;
+
+/** Which archives were skipped, what to know about a choice, or what will not work. */
+const notes = list(text);
 
 /**
- * What a job tells the operator: `JobProgress` over HTTP while it runs (`GET /progress`), a `JobOutcome` as JSON in the
- * container's termination message when it ends.
+ * The archived changes that lead from an archive to a moment: their folder in its store, and how many keys they change.
+ * Users and roles are those of the archive.
  */
+const changes = shape({ folder: text, count });
+export type AppliedChanges = Type.Static<typeof changes>;
 
-/** The kubelet keeps no more of a termination message. */
-export const terminationMessageLimit = 4096;
-
-export type Phase =
-  | 'Starting'
-  | 'Hashing'
-  | 'Saving'
-  | 'Copying'
-  | 'Checking'
-  | 'Verifying'
-  | 'Fetching'
-  | 'Sending'
-  | 'Deleting'
-  | 'Planning'
-  | 'Writing'
-  | 'Done';
-
-/** `{"phase":"Saving","bytes":1048576,"totalBytes":4194304,"percent":25}` */
-export interface JobProgress {
-  readonly phase: Phase;
-  /** Bytes of state handled so far (save), of the archive (copy, verify, fetch). While put-back writes: keys. */
-  readonly bytes: number;
-  /** Absent while unknown. */
-  readonly totalBytes?: number;
-  /** Whole number, 0 to 100; 100 only when the job is done. Absent while the total is unknown. */
-  readonly percent?: number;
-}
-
-/**
- * The result of save, copy, verify, find and fetch. `delete` and `note` return `{"key":"…"}` alone, `check` an empty
- * key. `revision`, `keys`, `hash`, `engine`, `engineVersion` and `clusterId` are absent for an archive that was not
- * taken by Raftsman, converted ones included. Of these, an archive of Vault, Nomad or Consul has what can be known, and
- * `keys` counts its entries.
- */
-export interface ArchiveResult extends EtcdStateFacts, Partial<MomentFacts> {
-  /** For a restore: why the data may be wrong, although the archive is whole. */
-  readonly warnings?: readonly string[];
-  readonly key: string;
-  readonly index: number;
-  readonly term: number;
-  /** Compressed bytes. */
-  readonly sizeBytes: number;
-  /** SHA-256 over the compressed bytes. A Job writes `sha-256=` and base64; `parseOutcome` turns that into hex. */
-  readonly checksum: string;
-  readonly engine?: string;
-  readonly engineVersion?: string;
-  readonly clusterId?: string;
-  /** The cluster's name at the time of the snapshot. */
-  readonly cluster?: string;
-  /**
-   * Bytes of the state, which each member's disk and quota must hold. With `changes`, members compact it, and the quota
-   * has to hold only `dbSizeInUse`. A stored result may lack it.
-   */
-  readonly stateBytes?: number;
-  /** When the snapshot was taken. RFC 3339, UTC. */
-  readonly createdAt?: string;
-  /** For an archive that was just written: its member holds the objects of a Kubernetes. */
-  readonly isKubernetes?: boolean;
-  /** As in `ArchiveFacts`. */
-  readonly kubernetesId?: string | undefined;
-  /** For an archive that was just written and locked. */
-  readonly lockedUntil?: string | undefined;
-  /**
-   * For a file of etcd's own tools or of other operators: whether it has the checksum that `etcdctl snapshot save`
-   * adds.
-   */
-  readonly sealed?: boolean;
-  /** For an archive of Vault, Nomad or Consul. */
-  readonly kinds?: KindCount[];
-  readonly seal?: Seal;
-  /** For `compare` and `try`. */
-  readonly comparison?: ProductComparison;
-  /** For `--highest-of`. Absent if the credentials may not list. */
-  readonly highestRevision?: number;
-  /** For `verify --rebuild`. */
-  readonly rebuilt?: Rebuilt;
-  /** For `moment` and `fetch`, if the moment lies behind this archive. */
-  readonly changes?: AppliedChanges;
-  /** For `find --newest`, if archived changes go on behind this archive. */
-  readonly changesReach?: ChangesReach;
-}
-
-/** The archived changes that lead from an archive to a moment. Users and roles are those of the archive. */
-export interface AppliedChanges {
-  /** In the archive's store. A later Job gets it as `--changes`, together with the revision. */
-  readonly folder: string;
-  /** Of changes of keys. */
-  readonly count: number;
-}
-
-/** How far archived changes go behind an archive without a gap, as their names tell. */
-export interface ChangesReach {
-  readonly folder: string;
-  readonly revision: number;
-  /** The cluster had no later revision at this time. RFC 3339, UTC. */
-  readonly safeUntil: string;
-}
+/** How far archived changes go behind an archive without a gap. The cluster had no later revision at `safeUntil`. */
+const changesReach = shape({ folder: text, revision: count, safeUntil: text });
+export type ChangesReach = Type.Static<typeof changesReach>;
 
 /** An archive beside the state that the snapshot before it and the archived changes give. */
-export interface Rebuilt {
+const rebuilt = shape(
   /** `Missing`: the changes have a gap. `Damaged`: an object that has the missing ones cannot be used. */
-  readonly verdict: 'Equal' | 'Different' | 'Damaged' | 'Missing' | 'NoBase' | 'NoChanges';
-  /** The key of the snapshot before it. */
-  readonly base?: string;
-  /** Of the changes that were applied. */
-  readonly count?: number;
-  /** What differs, or what is missing. */
-  readonly detail?: string;
-}
+  { verdict: Type.Enum(['Equal', 'Different', 'Damaged', 'Missing', 'NoBase', 'NoChanges']) },
+  {
+    /** The key of the snapshot before it. */
+    base: text,
+    /** Of the changes that were applied. */
+    count,
+    /** What differs, or what is missing. */
+    detail: text,
+  },
+);
+export type Rebuilt = Type.Static<typeof rebuilt>;
+
+/** The root keys in an archive of Nomad. */
+const keyring = shape(
+  {},
+  {
+    /** The `keyring` blocks that unwrap them, in words, and those with which the servers have wrapped no key. */
+    kms: text,
+    lackedKms: text,
+    /** The archive has only their IDs, and whether the servers know none of these. */
+    isInKeystore: flag,
+    lacksKeystore: flag,
+    /** After a restore: what the servers say about them. */
+    answer: Type.Enum(['Usable', 'Unusable', 'Unknown']),
+  },
+);
+export type KeyringComparison = Type.Static<typeof keyring>;
 
 /**
  * An archive beside the data that servers of Vault, Nomad or Consul have. Only entries that users have stored count.
  */
-export interface ProductComparison {
-  /** Those of the archive, and how many of them the servers lack or have with another value. */
-  readonly entries: number;
-  readonly missing: number;
-  /** Those of the servers that the archive lacks or has with another value. */
-  readonly newer: number;
-  /** The kinds of the missing ones. */
-  readonly missingKinds?: readonly string[];
-  /** Raftsman could read only the first part of the entries. */
-  readonly isPartial?: boolean;
-  /** Of the servers. */
-  readonly version?: string | undefined;
-  /** The archive has another cluster ID or, without one, none of these servers. */
-  readonly isOfAnother?: boolean;
-  /** Other keys may have sealed the archive than those of this Vault. */
-  readonly hasOtherKeys?: boolean;
-  readonly needsForce?: boolean;
-  /** What unseals this Vault now. */
-  readonly presentSeal?: Seal | undefined;
-  readonly keyring?: KeyringComparison;
-  /** Before a restore: what the token lacks for it. */
-  readonly lack?: string;
-  /** After a restore: whether the data of before are gone, and which servers have not caught up. */
-  readonly isApplied?: boolean;
-  readonly behind?: readonly string[];
-  /** After a restore: false if the entries could be as they are without it. */
-  readonly isProven?: boolean;
-  /** For `try`: how many entries have each of the names that were asked for, and whether Vault was unsealed. */
-  readonly counts?: readonly number[];
-  readonly isUnsealed?: boolean;
-}
+const comparison = shape(
+  {
+    /** Those of the archive, and how many of them the servers lack or have with another value. */
+    entries: count,
+    missing: count,
+    /** Those of the servers that the archive lacks or has with another value. */
+    newer: count,
+  },
+  {
+    missingKinds: list(text),
+    /** Raftsman could read only the first part of the entries. */
+    isPartial: flag,
+    /** Of the servers. */
+    version: text,
+    /** The archive has another cluster ID or, without one, none of these servers. */
+    isOfAnother: flag,
+    /** Other keys may have sealed the archive than those of this Vault. */
+    hasOtherKeys: flag,
+    needsForce: flag,
+    /** What unseals this Vault now. */
+    presentSeal: passedOn<Seal>(),
+    keyring,
+    /** Before a restore: what the token lacks for it. */
+    lack: text,
+    /** After a restore: whether the data of before are gone, and which servers have not caught up. */
+    isApplied: flag,
+    behind: list(text),
+    /** After a restore: false if the entries could be as they are without it. */
+    isProven: flag,
+    /** For `try`: how many entries have each of the names that were asked for, and whether Vault was unsealed. */
+    counts: list(count),
+    isUnsealed: flag,
+  },
+);
+export type ProductComparison = Type.Static<typeof comparison>;
 
-/** The root keys in an archive of Nomad. */
-export interface KeyringComparison {
-  /** The `keyring` blocks that unwrap them, in words, and those with which the servers have wrapped no key. */
-  readonly kms?: string;
-  readonly lackedKms?: string;
-  /** The archive has only their IDs, and whether the servers know none of these. */
-  readonly isInKeystore?: boolean;
-  readonly lacksKeystore?: boolean;
-  /** After a restore: what the servers say about them. */
-  readonly answer?: 'Usable' | 'Unusable' | 'Unknown';
-}
-
-/** The code of a `send` that failed before any server had a byte of the archive. */
-export const NOT_SENT = 'ARCHIVE_NOT_SENT';
-
-/**
- * Data at a revision. For `moment`, this is the revision that was found; otherwise it is that of the archive, and the
- * rest is absent.
- */
-export interface MomentFacts {
-  readonly revision: number;
-  readonly keys: number;
-  readonly hash: string;
+/** Data at a revision: the one that `moment` has found, or that of an archive. */
+const data = {
+  revision: count,
+  keys: count,
+  hash: text,
   /** What `EngineProfile.raisedHash` takes. */
-  readonly recordsHash: number;
-  /**
-   * By when the revision was certainly reached. For `--last` in a store, the time up to which no write is missing. RFC
-   * 3339, UTC.
-   */
-  readonly reachedAt?: string;
+  recordsHash: count,
   /** The revisions that could have been chosen. */
-  readonly oldestRevision: number;
-  readonly newestRevision: number;
-  /** How many changes of keys follow the revision in the same history. A stored result may lack it. */
-  readonly newerChanges?: number;
-  /** For `find --newest` and `moment`: which archives were skipped, and what to know about the choice. */
-  readonly notes?: readonly string[];
-}
+  oldestRevision: count,
+  newestRevision: count,
+};
 
-/** The result of `moment` with running members. The key is empty. */
-export interface MomentResult extends MomentFacts {
-  readonly key: string;
-  /** The earlier lineage whose data have the moment. Absent: the members' present one. */
-  readonly lineage?: number;
-  /** For etcd: the most bytes that the restored file takes. Absent: as many as the file that it is made of. */
-  readonly stateBytes?: number;
-}
+const aboutData = {
+  /** By when the revision was certainly reached. For the last moment in a store, up to when no write is missing. */
+  reachedAt: text,
+  /** How many changes of keys follow the revision in the same history. */
+  newerChanges: count,
+  /**
+   * Bytes of the state, which each member's disk and quota must hold. With `changes`, members compact it, and the quota
+   * has to hold only `dbSizeInUse`. For etcd's own past: the most bytes that the restored file takes.
+   */
+  stateBytes: count,
+  notes,
+};
 
 /**
- * The result of `put-back`. It has counts, and neither names nor values. The key is empty if the source is the members'
- * history.
+ * An archive that Raftsman has not taken tells nothing of its data, and neither does a converted one. One of Vault,
+ * Nomad or Consul has what can be known, and `keys` counts its entries. Times are RFC 3339, UTC.
  */
-export interface PutBackResult {
-  readonly key: string;
-  /** Of the archive, as in `ArchiveResult`. */
-  readonly checksum?: string;
-  /** As in `ArchiveResult`. */
-  readonly changes?: AppliedChanges;
-  /** As in `MomentResult`. */
-  readonly lineage?: number;
-  /** What to know about the choice of the moment. */
-  readonly notes?: readonly string[];
-  readonly putBack: PutBackFacts;
-}
+const archive = shape(
+  {
+    key: text,
+    index: count,
+    term: count,
+    /** Compressed bytes. */
+    sizeBytes: count,
+    /** SHA-256 over these. A Job writes `sha-256=` and Base64, and `parseResult` turns that into hex. */
+    checksum: text,
+  },
+  {
+    ...data,
+    ...aboutData,
+    engine: text,
+    engineVersion: text,
+    clusterId: text,
+    /** The cluster's name at the time of the snapshot. */
+    cluster: text,
+    createdAt: text,
+    // As in `EtcdStateFacts`:
+    users: shape({ enabled: flag, root: list(text) }),
+    alarms: list(shape({ type: Type.Enum(['NoSpace', 'Corrupt']), memberId: text })),
+    storageVersion: text,
+    dbSizeInUse: count,
+    memberId: text,
+    leasedKeys: count,
+    compactedRevision: count,
+    /** For a restore: why the data may be wrong, although the archive is whole. */
+    warnings: list(text),
+    /** For an archive that was just written: its member holds the objects of a Kubernetes. */
+    isKubernetes: flag,
+    /** As in `ArchiveFacts`. */
+    kubernetesId: text,
+    /** For an archive that was just written and locked. */
+    lockedUntil: text,
+    /** For a file of other tools: whether it has the checksum that `etcdctl snapshot save` adds. */
+    sealed: flag,
+    /** For an archive of Vault, Nomad or Consul. */
+    kinds: Type.Array(passedOn<KindCount>()),
+    seal: passedOn<Seal>(),
+    comparison,
+    /** Absent if the credentials may not list. */
+    highestRevision: count,
+    rebuilt,
+    /** If the moment lies behind this archive. */
+    changes,
+    changesReach,
+  },
+);
+export type ArchiveResult = Type.Static<typeof archive>;
 
-export interface PutBackFacts {
-  /** The moment. A later Job gets it as `--revision`, so that it reads the same data. */
-  readonly revision: number;
-  /** By when the revision was certainly reached. RFC 3339, UTC. */
-  readonly reachedAt?: string;
-  /**
-   * The live revision at which the plan was made. It is newer than `--base` if that was compacted. An undo needs it.
-   */
-  readonly base: number;
-  /**
-   * A later Job gets `until` as `deletedUntilRevision` and `readUntil` as `--until`, so that it selects the same
-   * deletions.
-   */
-  readonly period?: { readonly until: number; readonly readUntil: number };
-  /** The revision of the first deletion that is left out as `DeletedBefore`. */
-  readonly deletedBefore?: number;
-  /** The hash of the plan. */
-  readonly acknowledge: string;
-  /** One transaction holds all changes. */
-  readonly isAtomic: boolean;
-  /**
-   * The kinds of keys are `Created`, `Overwritten` and `Deleted`. If there are too many kinds, the rarest count as
-   * `Other`.
-   */
-  readonly comesBack: readonly { readonly kind: string; readonly count: number }[];
-  readonly leftOut: readonly { readonly reason: string; readonly kind?: string; readonly count: number }[];
-  readonly warnings: readonly { readonly reason: string; readonly count: number }[];
-  /** Set if the cluster does not tell its quota. */
-  readonly unknownQuota?: { readonly neededBytes: number; readonly usedBytes?: number | undefined } | undefined;
-  /** Absent if the Job has only planned, or if its plan has another hash than the acknowledged one. */
-  readonly written?: WrittenCounts;
-}
+/** Nothing was read. The key is empty if there is no such archive, and `notes` may say why. */
+const noArchive = shape({ key: text }, { notes });
+export type NoArchive = Type.Static<typeof noArchive>;
 
-export interface WrittenCounts {
-  readonly count: number;
+/** `lineage`: the earlier one whose data have the moment, if the members' present one lacks it. */
+const inMembers = shape(data, { ...aboutData, lineage: count });
+export type MomentResult = Type.Static<typeof inMembers>;
+
+const written = shape({
+  count,
   /** They had the wanted value already, such as from an earlier attempt. */
-  readonly alreadyThere: number;
+  alreadyThere: count,
   /** A client has changed them since `base`, so they were left alone. */
-  readonly keptNewer: number;
+  keptNewer: count,
   /** All writes have this revision or an older one. */
-  readonly lastRevision: number;
+  lastRevision: count,
   /** What the check found 10 s later. */
-  readonly goneAgain: number;
-  readonly changedByOthers: number;
-}
-
-export interface DeleteResult {
-  readonly key: string;
-  /** For `check`: what will not work although the store does. For `find --newest`: why no archive was chosen. */
-  readonly notes?: readonly string[];
-  /** For `check`. */
-  readonly contents?: PackedContents;
-  /** Set by `check --archives`: what `packPresence` gives. */
-  readonly presence?: string;
-  /** Set by `check --try-keys`: what `packKeyTrial` gives. */
-  readonly keyTrial?: string;
-  /** With `keyTrial`: why there is no key for new archives. Without it, the Job fails for that. */
-  readonly lacksKey?: string;
-  /** For `check --trial`. */
-  readonly trial?: TrialResult;
-  /** For `survey`. */
-  readonly backups?: FoundBackups;
-}
-
-/** `{"error":{"code":"ARCHIVE_TRUNCATED","message":"…","permanent":true}}` */
-export interface JobFailure {
-  readonly error: {
-    readonly code: string;
-    readonly message: string;
-    /** A retry is pointless: exit status 3. */
-    readonly permanent: boolean;
-  };
-}
-
-export type JobOutcome = ArchiveResult | MomentResult | PutBackResult | DeleteResult | JobFailure;
-
-/** Exit statuses. 2 is for wrong usage, as everywhere. */
-export const exitStatus = { done: 0, failed: 1, usage: 2, permanent: 3 } as const;
-
-/**
- * An outcome as a termination message stores it. With archived changes, the checksum is only that of their base, and is
- * named so.
- */
-export function toWritten(outcome: JobOutcome): object {
-  if (!isArchiveResult(outcome) || outcome.changes === undefined) return outcome;
-  const { checksum: baseChecksum, ...rest } = outcome;
-  return { ...rest, baseChecksum };
-}
-
-/**
- * Reads a termination message; undefined if no Job of Raftsman has written it (an OOM kill leaves the end of the log,
- * or nothing).
- */
-export function parseOutcome(message: string | undefined): JobOutcome | undefined {
-  const value = parseObject(message);
-  if (value === undefined) return undefined;
-  const error = value['error'];
-  if (typeof error === 'object' && error !== null) {
-    const { code, message: text, permanent } = error as Record<string, unknown>;
-    if (typeof code !== 'string' || typeof text !== 'string') return undefined;
-    return { error: { code, message: text, permanent: permanent === true } };
-  }
-  const key = value['key'];
-  if (typeof key !== 'string') return undefined;
-  if ('putBack' in value) return parsePutBack(key, value);
-  const checksum = value['changes' in value ? 'baseChecksum' : 'checksum'];
-  if (checksum === undefined) {
-    const { contents, trial, backups } = value;
-    const moment = momentIn(value);
-    if (moment.recordsHash !== undefined)
-      return { key, ...(moment as MomentFacts), ...pickNumbers(value, ['lineage', 'stateBytes']), ...notesIn(value) };
-    return {
-      key,
-      ...notesIn(value),
-      ...(contents === undefined ? {} : { contents: contents as PackedContents }),
-      ...pickStrings(value, ['presence', 'keyTrial', 'lacksKey']),
-      ...(trial === undefined ? {} : { trial: trial as TrialResult }),
-      ...(isObject(backups) && { backups: backups as FoundBackups }),
-    };
-  }
-  const { index, term, sizeBytes } = value;
-  if (typeof index !== 'number' || typeof term !== 'number' || typeof sizeBytes !== 'number') return undefined;
-  if (typeof checksum !== 'string') return undefined;
-  return {
-    key,
-    index,
-    term,
-    sizeBytes,
-    checksum: inHex(checksum),
-    ...momentIn(value),
-    ...pickNumbers(value, ['stateBytes', 'dbSizeInUse', 'compactedRevision', 'leasedKeys', 'highestRevision']),
-    ...pickStrings(value, [
-      'engine',
-      'engineVersion',
-      'clusterId',
-      'cluster',
-      'memberId',
-      'createdAt',
-      'storageVersion',
-      'lockedUntil',
-      'kubernetesId',
-    ]),
-    ...parseStateFacts(value),
-    ...notesIn(value),
-    ...(Array.isArray(value['warnings']) && { warnings: value['warnings'].map(String) }),
-    ...changesIn(value),
-    ...(value['changesReach'] !== undefined && { changesReach: value['changesReach'] as ChangesReach }),
-    ...(value['isKubernetes'] === true && { isKubernetes: true }),
-    ...(typeof value['sealed'] === 'boolean' ? { sealed: value['sealed'] } : {}),
-    ...(Array.isArray(value['kinds']) && { kinds: value['kinds'] as KindCount[] }),
-    ...(value['seal'] !== undefined && { seal: value['seal'] as Seal }),
-    ...(value['rebuilt'] !== undefined && { rebuilt: value['rebuilt'] as Rebuilt }),
-    ...(value['comparison'] !== undefined && { comparison: value['comparison'] as ProductComparison }),
-  };
-}
-
-function parsePutBack(key: string, value: Record<string, unknown>): PutBackResult | undefined {
-  const facts = (value['putBack'] ?? {}) as Partial<PutBackFacts>;
-  const { revision, base, acknowledge, comesBack, leftOut, warnings } = facts;
-  if (typeof revision !== 'number' || typeof base !== 'number' || typeof acknowledge !== 'string') return undefined;
-  if (![comesBack, leftOut, warnings].every(Array.isArray)) return undefined;
-  const { checksum } = pickStrings(value, ['checksum']);
-  return {
-    key,
-    ...(checksum !== undefined && { checksum: inHex(checksum) }),
-    ...pickNumbers(value, ['lineage']),
-    ...notesIn(value),
-    ...changesIn(value),
-    putBack: facts as PutBackFacts,
-  };
-}
-
-/** Reads an answer of `/progress`; undefined when it is none. */
-export function parseProgress(body: string): JobProgress | undefined {
-  const value = parseObject(body);
-  if (value === undefined || typeof value['phase'] !== 'string' || typeof value['bytes'] !== 'number') return undefined;
-  return {
-    phase: value['phase'] as Phase,
-    bytes: value['bytes'],
-    ...pickNumbers(value, ['totalBytes', 'percent']),
-  };
-}
-
-export function isFailure(outcome: JobOutcome): outcome is JobFailure {
-  return 'error' in outcome;
-}
-
-export function isArchiveResult(outcome: JobOutcome): outcome is ArchiveResult {
-  return 'checksum' in outcome && !isPutBackResult(outcome);
-}
-
-export function isPutBackResult(outcome: JobOutcome): outcome is PutBackResult {
-  return 'putBack' in outcome;
-}
-
-const momentIn = (value: Record<string, unknown>) => ({
-  ...pickNumbers(value, ['revision', 'keys', 'recordsHash', 'oldestRevision', 'newestRevision', 'newerChanges']),
-  ...pickStrings(value, ['hash', 'reachedAt']),
+  goneAgain: count,
+  changedByOthers: count,
 });
+export type WrittenCounts = Type.Static<typeof written>;
 
-const changesIn = ({ changes }: Record<string, unknown>): Pick<ArchiveResult, 'changes'> =>
-  changes === undefined ? {} : { changes: changes as AppliedChanges };
+/** It has counts, and neither names nor values. */
+const putBackFacts = shape(
+  {
+    /** The moment. A later Job gets it, so that it reads the same data. */
+    revision: count,
+    /** The live revision at which the plan was made. It is newer than the acknowledged one if that was compacted. */
+    base: count,
+    /** The hash of the plan. */
+    acknowledge: text,
+    /** One transaction holds all changes. */
+    isAtomic: flag,
+    /** The kinds of keys are `Created`, `Overwritten` and `Deleted`. Of too many kinds, the rarest count as `Other`. */
+    comesBack: list(shape({ kind: text, count })),
+    leftOut: list(shape({ reason: text, count }, { kind: text })),
+    warnings: list(shape({ reason: text, count })),
+  },
+  {
+    /** By when the revision was certainly reached. */
+    reachedAt: text,
+    /** A later Job gets these, so that it selects the same deletions. */
+    period: shape({ until: count, readUntil: count }),
+    /** The revision of the first deletion that is left out as `DeletedBefore`. */
+    deletedBefore: count,
+    /** Set if the cluster does not tell its quota. */
+    unknownQuota: shape({ neededBytes: count }, { usedBytes: count }),
+    /** Absent if the Job has only planned, or if its plan has another hash than the acknowledged one. */
+    written,
+  },
+);
+export type PutBackFacts = Type.Static<typeof putBackFacts>;
 
-function notesIn({ notes }: Record<string, unknown>): Pick<DeleteResult, 'notes'> {
-  return Array.isArray(notes) ? { notes: notes.filter((note) => typeof note === 'string') } : {};
-}
+/** The key is empty if the source is the members' history. */
+const putBack = shape({ key: text, putBack: putBackFacts }, { checksum: text, changes, lineage: count, notes });
+export type PutBackResult = Type.Static<typeof putBack>;
 
-function parseObject(text: string | undefined): Record<string, unknown> | undefined {
-  if (text === undefined) return undefined;
-  try {
-    const value: unknown = JSON.parse(text);
-    return isObject(value) ? value : undefined;
-  } catch {
-    return undefined;
+const surveyed = shape({ backups: passedOn<FoundBackups>() });
+
+const checked = shape(
+  {},
+  {
+    notes,
+    contents: passedOn<PackedContents>(),
+    /** From `packPresence`. */
+    presence: text,
+    /** From `packKeyTrial`. */
+    keyTrial: text,
+    /** With `keyTrial`: why there is no key for new archives. Without it, the Job fails for that. */
+    lacksKey: text,
+    trial: passedOn<TrialResult>(),
+  },
+);
+
+/** The first schema that fits counts. A verb without one runs until it is stopped. */
+const results = {
+  save: [archive],
+  copy: [archive],
+  verify: [archive],
+  find: [archive, noArchive],
+  survey: [surveyed],
+  moment: [archive, inMembers],
+  'put-back': [putBack],
+  fetch: [archive, noArchive],
+  serve: [],
+  delete: [noArchive],
+  note: [noArchive],
+  check: [checked],
+  compare: [archive],
+  send: [archive],
+  try: [archive],
+  follow: [],
+} as const satisfies Record<Verb, readonly Type.TObject[]>;
+
+type StaticOfEach<Schema> = Schema extends Type.TSchema ? Type.Static<Schema> : never;
+export type JobResult<Chosen extends Verb = Verb> = StaticOfEach<(typeof results)[Chosen][number]>;
+
+/** Undefined if the message is no result of this verb. A field that does not fit its schema is left out. */
+export function parseResult<Chosen extends Verb>(verb: Chosen, message?: string): JobResult<Chosen> | undefined {
+  const value = parseJson(message);
+  if (!isObject(value) || 'error' in value) return undefined;
+  const checksum = value['baseChecksum'] ?? value['checksum'];
+  const fields = Object.entries({ ...value, ...(typeof checksum === 'string' && { checksum: inHex(checksum) }) });
+  for (const schema of results[verb] as readonly Type.TObject[]) {
+    const { properties } = schema;
+    const fitting = fields.filter(
+      ([name, field]) => Object.hasOwn(properties, name) && Check(properties[name]!, field),
+    );
+    const result = Object.fromEntries(fitting);
+    if (Check(schema, result)) return result as JobResult<Chosen>;
   }
+  return undefined;
 }
 
-function pickNumbers<K extends string>(value: Record<string, unknown>, keys: readonly K[]): { [P in K]?: number } {
-  const picked: { [P in K]?: number } = {};
-  for (const key of keys) if (typeof value[key] === 'number') picked[key] = value[key];
-  return picked;
-}
+/** Undefined if no Job of Raftsman has written the message. An OOM kill leaves the end of the log, or nothing. */
+export const parseFailure = (message?: string): JobFailure['error'] | undefined => parse(failure, message)?.error;
 
-function pickStrings<K extends string>(value: Record<string, unknown>, keys: readonly K[]): { [P in K]?: string } {
-  const picked: { [P in K]?: string } = {};
-  for (const key of keys) if (typeof value[key] === 'string') picked[key] = value[key];
-  return picked;
+export const parseProgress = (body: string): JobProgress | undefined => parse(progress, body);
+
+function parse<Schema extends Type.TSchema>(schema: Schema, json?: string): Type.Static<Schema> | undefined {
+  const value = parseJson(json);
+  return Check(schema, value) ? (value as Type.Static<Schema>) : undefined;
 }

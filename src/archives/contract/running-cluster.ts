@@ -1,4 +1,3 @@
-/** What the flag --running tells a Job. */
 import type { AnyCluster } from '../../api/cluster.ts';
 
 /** The RaftCluster whose past a user asks for. */

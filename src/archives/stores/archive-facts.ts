@@ -27,14 +27,14 @@ const MAX_BYTES = 16 * 1024;
  * A failed restore and a recovery raise the revision too. So only this tells whether the data continue an earlier
  * history.
  */
-const descent = Type.Object({
+export const descent = Type.Object({
   since: time('When the RaftCluster was created.'),
   isRestored: flag('Whether a restore has given it data.'),
   fork: Type.Optional(fork),
 });
 export type Descent = Type.Static<typeof descent>;
 
-const schema = Type.Object({
+export const factsSchema = Type.Object({
   version: Type.Literal(version),
   sizeBytes: count('The size of the archive in bytes. Facts of another size are those of another archive.'),
   ...archiveFacts,
@@ -63,7 +63,7 @@ const schema = Type.Object({
   ),
 });
 
-export type ArchiveFacts = Omit<Type.Static<typeof schema>, 'version'>;
+export type ArchiveFacts = Omit<Type.Static<typeof factsSchema>, 'version'>;
 
 const beside = /-[0-9a-f]{8}\.json$/;
 
@@ -87,14 +87,15 @@ export function parseFacts(json: string): ArchiveFacts | undefined {
   } catch {
     return undefined;
   }
-  if (!Check(schema, value)) return undefined;
-  const { version: _, ...facts } = pickDefined(schema.properties, value);
+  if (!Check(factsSchema, value)) return undefined;
+  const { version: _, ...facts } = pickDefined(factsSchema.properties, value);
   return facts;
 }
 
-export function factsText(facts: ArchiveFacts): string {
-  return `${JSON.stringify({ version, ...pickDefined(schema.properties, facts) })}\n`;
-}
+export const toStoredFacts = (facts: ArchiveFacts) =>
+  ({ version, ...pickDefined(factsSchema.properties, facts) }) as const;
+
+export const factsText = (facts: ArchiveFacts): string => `${JSON.stringify(toStoredFacts(facts))}\n`;
 
 /** Only the fields that the file has. */
 function pickDefined<T extends object>(fields: object, value: T): T {

@@ -12,7 +12,7 @@ import { listOnce } from './survey-archives.ts';
 
 const id = Type.String({ pattern: '^[0-9A-Za-z]{1,64}(-[0-9]{1,14})?$' });
 
-const schema = Type.Object({
+export const originSchema = Type.Object({
   version: Type.Literal(1),
   /** The name of its folder. */
   id,
@@ -20,10 +20,10 @@ const schema = Type.Object({
   revision: count('Its revision at that time.'),
   /** The data that a restore brought back. Without `id`, they are from the members' own past. */
   from: Type.Optional(Type.Object({ id: Type.Optional(id), revision: count('In that history.') })),
-  restores: Type.Optional(text('The restores of the RaftCluster up to this one, as in the flag --restores.', 8192)),
+  restores: Type.Optional(text('The restores of the RaftCluster up to this one, from formatRestores.', 8192)),
 });
 
-export type HistoryOrigin = Omit<Type.Static<typeof schema>, 'version'>;
+export type HistoryOrigin = Omit<Type.Static<typeof originSchema>, 'version'>;
 
 export const formatOrigin = (origin: HistoryOrigin): string => JSON.stringify({ version: 1, ...origin });
 
@@ -31,7 +31,7 @@ export const formatOrigin = (origin: HistoryOrigin): string => JSON.stringify({ 
 export function parseOrigin(json: string): HistoryOrigin | undefined {
   try {
     const value: unknown = JSON.parse(json);
-    return Check(schema, value) && Date.parse(value.time) >= 0 ? value : undefined;
+    return Check(originSchema, value) && Date.parse(value.time) >= 0 ? value : undefined;
   } catch {
     return undefined;
   }

@@ -80,8 +80,8 @@ function isCount(value: unknown): value is number {
 const MAX_BYTES = 1024 * 1024;
 /** The presence of this many archives fits into `maxLength`, however mixed it is. */
 const MAX_EXPECTED = 4000;
-/** Linux allows 128 KiB for one argument. */
-const MAX_ARGUMENT = 100_000;
+/** Linux allows 128 KiB for a Job's request. The sizes of the archives need up to a quarter of that. */
+const MAX_ARGUMENT = 90_000;
 
 const deflate = (list: readonly unknown[]): string =>
   deflateRawSync(JSON.stringify(list), { level: 9 }).toString('base64');

@@ -2,7 +2,6 @@
  * What the facts beside an archive say of the RaftSnapshot that wrote it. A restore of Kubernetes can lose that object.
  */
 import * as Type from 'typebox';
-import { Check } from 'typebox/schema';
 import { flag, text, time } from '../../api/schema.ts';
 
 export const recordNote = Type.Object({
@@ -18,13 +17,3 @@ export const recordNote = Type.Object({
   lockedUntil: Type.Optional(time('When the lock of the archive ends.')),
 });
 export type RecordNote = Type.Static<typeof recordNote>;
-
-/** Undefined if the text is no such note. */
-export function parseRecordNote(json = ''): RecordNote | undefined {
-  try {
-    const value: unknown = JSON.parse(json);
-    return Check(recordNote, value) ? value : undefined;
-  } catch {
-    return undefined;
-  }
-}

@@ -1,7 +1,6 @@
 /** The manifests of an archive server. */
 import { raftRestore } from '../../api/kinds.ts';
 import { SERVER_PORT } from '../../archives/contract/archive-server.ts';
-import { changesFlag, keyFlag } from '../../engines/member-containers.ts';
 import { type KubeObject, ownedBy } from '../../kube/objects.ts';
 import type { Container, JobManifest, ManifestOf, NetworkPolicySpec, ServiceSpec } from '../../kube/shapes.ts';
 import { jobManifest } from '../resources/jobs/job-manifest.ts';
@@ -26,12 +25,12 @@ export function makeServerJob(
     cluster: cluster.metadata.name,
     component: 'restore',
     labels: { [ARCHIVE_SERVER]: name, ...(owner.kind === raftRestore.kind && { [RESTORE]: owner.metadata.name }) },
-    verb: 'serve',
-    args: [
-      keyFlag(archive.key),
-      ...(archive.changes === undefined ? [] : [...changesFlag(archive.changes), `--until=${archive.until}`]),
-      `--access-dir=${ACCESS_FOLDER}`,
-    ],
+    request: {
+      verb: 'serve',
+      key: archive.key,
+      changes: archive.changes === undefined ? undefined : { folder: archive.changes, until: archive.until! },
+      accessDir: ACCESS_FOLDER,
+    },
     // Only the members decrypt, so this pod gets no keys.
     store: { ...store.spec, encryption: undefined },
     storeName: store.metadata.name,

@@ -1,10 +1,12 @@
 /** The Job that archives the changes of a namespace's clusters into one store, and its NetworkPolicy. */
+
 import { type AnyCluster, engineOf, isExternal } from '../../api/cluster.ts';
+import type { EngineType } from '../../api/engine.ts';
 import type { PodTemplate } from '../../api/pod.ts';
 import type { RaftSnapshotStore } from '../../api/store.ts';
 import { changesPrefix } from '../../archives/changes/change-keys.ts';
-import type { FollowedCluster } from '../../archives/contract/follow-report.ts';
-import { literal, progressPort } from '../../engines/member-containers.ts';
+import type { FollowedCluster } from '../../archives/contract/job-requests.ts';
+import { progressPort } from '../../engines/member-containers.ts';
 import type { Job } from '../../kube/kinds.ts';
 import { type Live, ownedBy } from '../../kube/objects.ts';
 import type { JobManifest, ManifestOf, NetworkPolicySpec } from '../../kube/shapes.ts';
@@ -17,7 +19,6 @@ import { memberHost, memberNames } from '../resources/names.ts';
 import { mergeInherited, withInherited } from '../resources/pods/inheritance.ts';
 import { listFoldersInUse } from '../resources/stores/changes-in-use.ts';
 import { isUsable } from '../resources/stores/store-readiness.ts';
-import { jobRoles } from '../resources/tls/certificates.ts';
 import { hashOf } from '../runtime/manifests.ts';
 import type { ChangesObserved, Renewal } from './changes-types.ts';
 import { explainOnePod, type WantedArchiving } from './wanted-changes.ts';
@@ -83,8 +84,7 @@ export function makeFollowJob(
     cluster: '',
     component: 'changes',
     labels: Object.assign({ [CHANGES]: storeName }, ...names.map(followerLabels)),
-    verb: 'follow',
-    args: [literal(`--clusters=${JSON.stringify(entries)}`), `--spool=${SPOOL}`],
+    request: { verb: 'follow', clusters: entries, spool: SPOOL },
     store: store.spec,
     storeName,
     copies: copies.map(({ spec }) => spec),
@@ -159,9 +159,9 @@ function describeCluster(
   return {
     name,
     prefix,
-    engine: engineOf(cluster),
+    engine: engineOf(cluster) as EngineType,
     endpoints: listEndpoints(cluster),
-    ...describeAccess(cluster),
+    ...memberCredentials(cluster, credentialsAt(cluster)).access,
     everySeconds,
     keepDays,
     lockDays,
@@ -185,18 +185,6 @@ function listEndpoints(cluster: AnyCluster): string[] {
 }
 
 const credentialsAt = ({ metadata }: AnyCluster): string => `/etc/raftsman/clusters/${metadata.name}/access`;
-
-/** The folders are those in the volume of `memberCredentials`. */
-function describeAccess(cluster: AnyCluster): Partial<FollowedCluster> {
-  const root = credentialsAt(cluster);
-  if (isExternal(cluster)) {
-    const { secretNames = [], serverName } = cluster.spec.external;
-    const credentialsDirs = secretNames.length === 0 ? undefined : secretNames.map((_, at) => `${root}/${at}`);
-    return { credentialsDirs, serverName };
-  }
-  if (cluster.spec.tls.mode === 'Disabled') return { rootPasswordFile: `${root}/0/password` };
-  return { tlsDir: jobRoles.map((role) => `${root}/${role}`).join() };
-}
 
 /** Every Secret is optional: one that is missing must not keep the pod from the other clusters. */
 function mountCredentials(cluster: AnyCluster, at: number) {

@@ -156,7 +156,7 @@ function followJob(
     case 'failed':
       return { actions: retry, obstacle: `${state.message} (${state.code})`, hasFailed: true };
     case 'succeeded': {
-      const found = 'backups' in state.result ? state.result.backups : undefined;
+      const found = state.verb === 'survey' ? state.result.backups : undefined;
       if (found?.kind === 'Denied') return { actions: retry, found };
       return found && ageMs < VALID_MS ? { actions: [], found } : again;
     }
@@ -186,8 +186,7 @@ function surveyJob({ cluster, settings }: Surveyor, store: Live<RaftSnapshotStor
     cluster: name,
     component: 'restore',
     labels: {},
-    verb: 'survey',
-    args: [`--prefix=${namespace}/${name}/`],
+    request: { verb: 'survey', prefix: `${namespace}/${name}/` },
     store: store.spec,
     storeName: store.metadata.name,
     worksFor: cluster.spec,

@@ -28,7 +28,9 @@ export async function readMemberEndpoints(
   const plain = parseEndpoints(endpoints);
   const user = typed === undefined ? undefined : parseUser(typed, env);
   const tls = tlsFolder === undefined ? undefined : await readOtherLayout(tlsFolder, user !== undefined);
-  const secured = tls ? plain.map((endpoint) => ({ ...endpoint, tls })) : await withCertificates(plain, tlsFolder);
+  const secured = tls
+    ? plain.map((endpoint) => ({ ...endpoint, tls }))
+    : await withCertificates(plain, tlsFolder === undefined ? undefined : [tlsFolder]);
   return user ? secured.map((endpoint) => ({ ...endpoint, user })) : secured;
 }
 

@@ -28,7 +28,7 @@ export async function saveOfProduct<T>(
   const variables = new Variables(product, isOpenBao, env);
   const address = endpoints ? { name: '--endpoints', value: endpoints } : findAddress(variables);
   const { urls, socketPath, user } = parseAddress(address, variables);
-  const files = [...(await givenIn(tlsFolder)), await variables.readCertificates()];
+  const files = [...(await givenIn(tlsFolder === undefined ? [] : [tlsFolder])), await variables.readCertificates()];
   const { tls } = accessIn(files, variables.find('TLS_SERVER_NAME')?.value);
   const { token, place } = await findToken(variables, options.signal);
   const { headers, ...own } = readOwn[product](variables, urls);

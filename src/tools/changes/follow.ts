@@ -3,7 +3,8 @@
  * no other.
  */
 import { MARKER_MS } from '../../api/changes.ts';
-import { type FollowedCluster, type FollowReport, SPOOL_BYTES } from '../../archives/contract/follow-report.ts';
+import { type FollowReport, SPOOL_BYTES } from '../../archives/contract/follow-report.ts';
+import type { FollowedCluster } from '../../archives/contract/job-requests.ts';
 import { systemClock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import { Follower } from './follower.ts';

@@ -1,5 +1,6 @@
 /** Archives the changes of one cluster: chooses the member, finds where to go on, and says how far it is. */
-import type { ClusterReport, FollowedCluster } from '../../archives/contract/follow-report.ts';
+import type { ClusterReport } from '../../archives/contract/follow-report.ts';
+import type { FollowedCluster } from '../../archives/contract/job-requests.ts';
 import { RAISED_BY } from '../../archives/moments/histories.ts';
 import { writeOrigin } from '../../archives/stores/history-origins.ts';
 import { systemClock } from '../../base/clock.ts';
@@ -136,13 +137,7 @@ export class Follower {
   /** Certificates and passwords are read each time: they may have been replaced. */
   async #connect(at: number): Promise<{ readonly feed: ChangeFeed; readonly endpoint: Endpoint }> {
     const { cluster } = this.#options;
-    const [endpoint] = (await readEndpoints({
-      endpoints: cluster.endpoints[at],
-      'tls-dir': cluster.tlsDir,
-      'credentials-dir': cluster.credentialsDirs?.join(','),
-      'root-password-file': cluster.rootPasswordFile,
-      'server-name': cluster.serverName,
-    })) as [Endpoint];
+    const [endpoint] = (await readEndpoints({ ...cluster, endpoints: [cluster.endpoints[at]!] })) as [Endpoint];
     const feed = openEngine(cluster.engine).openFeed?.(endpoint);
     if (feed === undefined) throw new EngineError('ENGINE_REFUSED', `members of ${cluster.engine} tell no changes`);
     return { feed, endpoint };
@@ -187,7 +182,7 @@ export class Follower {
         return undefined;
       }
       // In Raftsman's own clusters, the operator takes care of the rights.
-      const isOurs = (cluster.tlsDir ?? cluster.rootPasswordFile) !== undefined;
+      const isOurs = (cluster.tlsDirs ?? cluster.rootPasswordFile) !== undefined;
       throw isOurs ? error : whoIsRefused(error, 'watch all keys', endpoint);
     } finally {
       stop.removeEventListener('abort', close);

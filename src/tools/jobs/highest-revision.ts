@@ -1,21 +1,21 @@
 /**
- * `--highest-of`: a restore must begin above every revision that its target's name has had. Only restores of clusters
- * that will serve clients have this flag, so these also learn of a drop.
+ * A restore must begin above every revision that its target's name has had. Only restores of clusters
+ * that will serve clients ask for that, so these also learn of a drop.
  */
-import { isArchiveResult, type JobOutcome } from '../../archives/contract/job-result.ts';
+import { isArchiveResult } from '../../archives/contract/job-outcome.ts';
+import type { JobResult } from '../../archives/contract/job-result.ts';
 import { isDenied } from '../../archives/stores/archive-presence.ts';
 import { withDropWarning } from './earlier-drop.ts';
-import type { ArchiveWork, Job } from './job.ts';
+import type { ArchiveWork, JobOf } from './job.ts';
 
 /**
  * Adds the highest revision to the result of a verification. It is read afterwards, since a cluster may still write.
  */
-export async function withHighestRevision<T extends JobOutcome>(
-  { given, log }: Job,
+export async function withHighestRevision<T extends JobResult>(
+  { request: { highestOf: prefix }, log }: JobOf<'verify' | 'find' | 'moment'>,
   work: ArchiveWork,
   verified: T,
 ): Promise<T> {
-  const prefix = given['highest-of'];
   if (prefix === undefined || !isArchiveResult(verified)) return verified;
   const { store, keys, signal } = work;
   const result = await withDropWarning(work, verified, log);

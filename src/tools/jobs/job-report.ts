@@ -1,15 +1,8 @@
 import { writeFile } from 'node:fs/promises';
 import { createServer, type Server } from 'node:http';
 import { type FollowReport, REPORT_PATH } from '../../archives/contract/follow-report.ts';
-import {
-  type DeleteResult,
-  type JobFailure,
-  type JobOutcome,
-  type JobProgress,
-  type Phase,
-  terminationMessageLimit,
-  toWritten,
-} from '../../archives/contract/job-result.ts';
+import { type Phase, terminationMessageLimit, toWritten } from '../../archives/contract/job-outcome.ts';
+import type { JobFailure, JobProgress, JobResult } from '../../archives/contract/job-result.ts';
 import type { Log } from '../../base/log.ts';
 import type { Env } from './command-io.ts';
 
@@ -71,11 +64,13 @@ export async function serveProgress(tracker: Tracker, port: number, log: Log): P
  * The outcome as JSON that fits into a termination message. If it is too long, the message of an error is shortened,
  * and the longest facts of an archive are left out.
  */
-export function formatTerminationMessage(outcome: JobOutcome): string {
-  const whole = JSON.stringify(toWritten(outcome));
+export function formatTerminationMessage(outcome: JobResult | JobFailure): string {
+  const whole = JSON.stringify('error' in outcome ? outcome : toWritten(outcome));
   if (Buffer.byteLength(whole) <= terminationMessageLimit) return whole;
   if (!('error' in outcome))
-    return Object.keys(outcome).length > 1 ? formatTerminationMessage(withoutLongest(outcome)) : whole;
+    return Object.keys(outcome).some((name) => name !== 'key')
+      ? formatTerminationMessage(withoutLongest(outcome))
+      : whole;
   const { error } = outcome;
   // Escapes take up to six bytes a character, so that shortening is by trial.
   for (let keep = error.message.length - 1; keep > 0; keep = Math.floor(keep * 0.9)) {
@@ -85,13 +80,14 @@ export function formatTerminationMessage(outcome: JobOutcome): string {
   return JSON.stringify({ error: { ...error, message: '' } });
 }
 
-function withoutLongest<T extends Exclude<JobOutcome, JobFailure>>({ key, ...facts }: T): DeleteResult {
-  const lengthOf = (fact: unknown) => JSON.stringify({ fact }).length;
-  const [longest] = Object.entries(facts).sort(([, first], [, other]) => lengthOf(other) - lengthOf(first));
-  return { key, ...Object.fromEntries(Object.entries(facts).filter(([name]) => name !== longest?.[0])) };
+function withoutLongest(result: JobResult): JobResult {
+  const lengthOf = ([name, fact]: [string, unknown]) => (name === 'key' ? 0 : JSON.stringify({ fact }).length);
+  const facts = Object.entries(result);
+  const [longest] = facts.toSorted((first, other) => lengthOf(other) - lengthOf(first));
+  return Object.fromEntries(facts.filter((fact) => fact !== longest));
 }
 
-export async function leaveTerminationMessage(path: string, outcome: JobOutcome, log: Log): Promise<void> {
+export async function leaveTerminationMessage(path: string, outcome: JobResult | JobFailure, log: Log): Promise<void> {
   try {
     await writeFile(path, formatTerminationMessage(outcome));
   } catch (error) {

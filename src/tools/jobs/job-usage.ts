@@ -1,11 +1,23 @@
 import { jobVerbs } from '../../archives/contract/job-verbs.ts';
 import { progressPort } from '../../engines/member-containers.ts';
 
-const verbs = Object.entries(jobVerbs).map(([verb, { help }]) => `  ${verb.padEnd(8)} ${help}`);
+export const usage = `usage: raftsman job VERB REQUEST        what the operator runs in the pods of Jobs. REQUEST is JSON
 
-export const usage = `usage: raftsman job VERB [flags]        what the operator runs in the pods of Jobs
+verbs: ${Object.keys(jobVerbs).join(', ')}
 
-${verbs.join('\n')}
+These take words or flags instead:
+  fetch    write an archive to a file, and verify it on the way
+             --key KEY                  the key of the archive
+             --output FILE              the file to write
+             --checksum SHA-256         fail if the checksum differs; in hex, or as sha-256= and Base64
+             --engine TYPE              fail if this engine cannot use the data (default Embedded)
+             --extract                  write only the data, in the engine's own format
+             --changes FOLDER           add the archived changes in FOLDER. The file then has only the data, as a member sends them
+             --until N                  with --changes: the revision that they lead to
+             --compact-above BYTES      with --changes: data up to this size keep their old revisions, if these are few
+             --unless-exists PATH       do nothing if PATH exists
+             --if-older DIR             do nothing unless the member in DIR has data older than RAFTSMAN_LINEAGE
+             --clear PATH               first delete PATH, which an earlier attempt has left
   read     NAMESPACE/CLUSTER: pass that cluster's listings and stored bytes to the plugin, over stdout, until stdin closes
   prepare  prepare the disk of a member of Etcd. An empty disk is accepted only for a new cluster, or for a member that joins
              --data-dir DIR             the data folder of the member
@@ -13,7 +25,7 @@ ${verbs.join('\n')}
              --remove FILE              delete FILE once the member has data
              --metrics HOST:PORT        the member's address for metrics: let members that join before it serve first, for 10 s
              --key KEY                  the archive to restore, if the disk is empty and the cluster is new
-             --checksum                 as for verify
+             --checksum                 as for fetch
              --until REVISION           with --key: take the data back to this revision
              --changes FOLDER           with --until: add the archived changes in FOLDER, up to that revision
              --token TOKEN              the --initial-cluster-token, for data that are made here

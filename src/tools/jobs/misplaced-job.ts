@@ -1,5 +1,5 @@
 /** How `raftsman job` ends in a pod that was copied to another namespace. */
-import { exitStatus } from '../../archives/contract/job-result.ts';
+import { exitStatus } from '../../archives/contract/job-outcome.ts';
 import { createLog } from '../../base/log.ts';
 import type { Misplaced } from '../../base/namespace-guard.ts';
 import type { Env, Output } from './command-io.ts';

@@ -1,6 +1,6 @@
 /** Finds the newest good archive of a cluster in the list of its store. It is used only once it has been read whole. */
 import { isProduct } from '../../api/external.ts';
-import type { ArchiveResult, ChangesReach, DeleteResult } from '../../archives/contract/job-result.ts';
+import type { ArchiveResult, ChangesReach, NoArchive } from '../../archives/contract/job-result.ts';
 import { ArchiveError } from '../../archives/format/types.ts';
 import {
   type ChosenHistory,
@@ -33,7 +33,7 @@ export async function findNewest(
   work: Omit<ArchiveWork, 'key'>,
   wanted: WantedArchive,
   log: Log,
-): Promise<ArchiveResult | DeleteResult> {
+): Promise<ArchiveResult | NoArchive> {
   const { store, signal } = work;
   const { prefix, engine } = wanted;
   // Vault, Nomad and Consul have no revisions, which tell whether one history continues another.

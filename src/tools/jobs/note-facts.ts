@@ -1,9 +1,11 @@
 /** Writes and reads the facts beside an archive. A Job that has done its work does not fail because of them. */
+import { Check } from 'typebox/schema';
 import { isProduct } from '../../api/external.ts';
-import { type ArchiveResult, type DeleteResult, isArchiveResult } from '../../archives/contract/job-result.ts';
+import { isArchiveResult } from '../../archives/contract/job-outcome.ts';
+import type { ArchiveResult, NoArchive } from '../../archives/contract/job-result.ts';
 import { inHex } from '../../archives/format/checksum.ts';
 import { type ArchiveFacts, readFacts, readFactsOfKey, writeFacts } from '../../archives/stores/archive-facts.ts';
-import { parseRecordNote } from '../../archives/stores/record-note.ts';
+import { recordNote } from '../../archives/stores/record-note.ts';
 import type { Log } from '../../base/log.ts';
 import type { ArchiveWork } from './job.ts';
 
@@ -39,7 +41,7 @@ export async function noteFacts(
  * An archive of Vault, Nomad or Consul does not say when it was taken, and from which cluster and version. The facts
  * beside it do.
  */
-export async function withNoted<R extends ArchiveResult | DeleteResult>(
+export async function withNoted<R extends ArchiveResult | NoArchive>(
   { store, signal }: Pick<ArchiveWork, 'store' | 'signal'>,
   result: R,
   key = result.key,
@@ -52,10 +54,9 @@ export async function withNoted<R extends ArchiveResult | DeleteResult>(
   return { ...result, engineVersion, clusterId, cluster, createdAt };
 }
 
-/** `flag`: the value of `--record`. */
-export function readRecord(flag: string | undefined, { lockedUntil }: ArchiveResult): Pick<ArchiveFacts, 'record'> {
-  const record = parseRecordNote(flag);
-  return record ? { record: { ...record, lockedUntil } } : {};
+/** A note that readers would refuse is left out, since it would spoil all facts of the archive. */
+export function toRecordFacts(record: unknown, { lockedUntil }: ArchiveResult): Pick<ArchiveFacts, 'record'> {
+  return Check(recordNote, record) ? { record: { ...record, lockedUntil } } : {};
 }
 
 /** For the copy of an archive. */

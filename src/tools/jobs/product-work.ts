@@ -1,7 +1,9 @@
 /** What the verbs for Vault, Nomad and Consul share. */
+
 import type { FileHandle } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { isProduct, type Product, products } from '../../api/external.ts';
+import type { Product } from '../../api/external.ts';
+import type { MemberAccess } from '../../archives/contract/job-requests.ts';
 import type { ProductComparison } from '../../archives/contract/job-result.ts';
 import { type Expectation, expectArchive } from '../../archives/format/check.ts';
 import { gzip } from '../../archives/format/compress.ts';
@@ -16,12 +18,10 @@ import type { EngineError } from '../../base/engine-error.ts';
 import type { Log } from '../../base/log.ts';
 import { accessIn, identitiesIn } from '../../engines/connection-credentials.ts';
 import { givenIn, parseEndpoints } from '../../engines/endpoints.ts';
-import { unknownEngine } from '../../engines/engine.ts';
 import { inSpec } from '../../engines/products/product.ts';
 import { Servers } from '../../engines/products/servers.ts';
 import type { Trial } from '../../engines/products/throw-away.ts';
-import { type ArchiveWork, type Job, withStore } from './job.ts';
-import type { JobFlags } from './job-flags.ts';
+import { type ArchiveWork, type JobOf, withStore } from './job.ts';
 
 export type ProductWork = ArchiveWork & {
   readonly expected: Expectation & { readonly engine: Product };
@@ -30,12 +30,11 @@ export type ProductWork = ArchiveWork & {
 
 /** The archive is in the source. `target` is the same store, unless the Job has two. */
 export function withProductStores<T>(
-  job: Job,
+  job: JobOf<'compare' | 'send' | 'try'>,
   use: (work: ProductWork, target: ArchiveWork) => Promise<T>,
 ): Promise<T> {
-  const { given, env, log } = job;
-  const { engine, checksum } = given;
-  if (!isProduct(engine)) throw unknownEngine(engine ?? '', products);
+  const { request, env, log } = job;
+  const { engine, checksum } = request;
   return withStore({ ...job, env: environmentOf(env, 'source') }, (source) =>
     withStore({ ...job, env: environmentOf(env, 'target') }, (target) =>
       use({ ...source, log, expected: { engine, checksum } }, target),
@@ -45,18 +44,17 @@ export function withProductStores<T>(
 
 export async function withServers<T>(
   product: Product,
-  given: JobFlags,
+  { endpoints, credentialsDirs, serverName, login, loginPath: path }: MemberAccess,
   use: (servers: Servers) => Promise<T>,
 ): Promise<T> {
-  const all = await givenIn(given['credentials-dir']);
-  const { 'login-role': role, 'login-path': path, 'login-token': tokenFile = '' } = given;
+  const all = await givenIn(credentialsDirs);
   const servers = new Servers({
     product,
-    urls: parseEndpoints(given.endpoints ?? '').map(({ url }) => url),
-    tls: accessIn(all, given['server-name']).tls,
+    urls: parseEndpoints(endpoints.join()).map(({ url }) => url),
+    tls: accessIn(all, serverName).tls,
     identities: [
-      ...identitiesIn(all, role === undefined ? path : undefined),
-      ...(role === undefined ? [] : [{ role, path: path ?? 'kubernetes', tokenFile }]),
+      ...identitiesIn(all, login ? undefined : path),
+      ...(login ? [{ ...login, path: path ?? 'kubernetes' }] : []),
     ],
     places: inSpec,
   });

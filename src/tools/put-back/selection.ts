@@ -1,7 +1,5 @@
 /** What a user wants back. */
-import * as Type from 'typebox';
-import { faultIn } from '../../api/check-schema.ts';
-import { type KeysTarget, keysTarget, type ObjectsTarget, objectsTarget } from '../../api/put-back.ts';
+import type { KeysTarget, ObjectsTarget } from '../../api/put-back.ts';
 import { PutBackError } from './put-back-way.ts';
 
 export type KeySelection = Omit<KeysTarget, 'clusterName' | 'safetyStoreName'>;
@@ -12,24 +10,14 @@ export type PutBackSelection =
   | { readonly keys: KeySelection; readonly objects?: undefined }
   | { readonly objects: ObjectSelection; readonly keys?: undefined };
 
-const { clusterName: _keysCluster, safetyStoreName: _store, ...keyFields } = keysTarget.properties;
-const { clusterName: _objectsCluster, ...objectFields } = objectsTarget.properties;
-const schema = Type.Object({
-  keys: Type.Optional(Type.Object(keyFields)),
-  objects: Type.Optional(Type.Object(objectFields)),
-});
-
-/** Reads `--selection`. No selection stands for all keys or all objects. */
-export function parseSelection(text: string): PutBackSelection {
-  let value: unknown;
-  try {
-    value = JSON.parse(text);
-  } catch (error) {
-    throw invalidSelection(`--selection is not JSON: ${(error as Error).message}`);
-  }
-  const fault = faultIn(schema, value, 'selection');
-  if (fault !== undefined) throw invalidSelection(fault);
-  const { keys, objects } = value as Type.Static<typeof schema>;
+/** No selection stands for all keys or all objects. */
+export function expectSelection({
+  keys,
+  objects,
+}: {
+  keys?: KeySelection;
+  objects?: ObjectSelection;
+}): PutBackSelection {
   if (keys !== undefined && objects === undefined) {
     if ((keys.prefix === undefined) === (keys.names === undefined))
       throw invalidSelection('selection.keys must have exactly one of prefix, names');

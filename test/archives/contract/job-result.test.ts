@@ -1,6 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
-import { type ArchiveResult, parseOutcome, parseProgress } from '../../../src/archives/contract/job-result.ts';
+import { type ArchiveResult, parseProgress } from '../../../src/archives/contract/job-result.ts';
 import { formatTerminationMessage, Tracker } from '../../../src/tools/jobs/job-report.ts';
+import { parseOutcome } from '../../tools/jobs/job-arguments.ts';
 
 const result: ArchiveResult = {
   key: 'ns/a.tar.gz',
@@ -36,7 +37,7 @@ describe('the result of a job', () => {
       { key: 'k' },
       { error: { code: 'X', message: 'why', permanent: true } },
     ]) {
-      expect(parseOutcome(formatTerminationMessage(outcome))).toEqual(outcome);
+      expect(parseOutcome('find', formatTerminationMessage(outcome))).toEqual(outcome);
     }
   });
 
@@ -45,12 +46,12 @@ describe('the result of a job', () => {
     const message = formatTerminationMessage(long);
     expect(Buffer.byteLength(message)).toBeLessThanOrEqual(4096);
     const { cluster: _, engineVersion: __, ...rest } = result;
-    expect(parseOutcome(message)).toEqual(rest);
+    expect(parseOutcome('verify', message)).toEqual(rest);
     expect(formatTerminationMessage({ key: 'k'.repeat(5_000) })).toContain('kkk');
   });
 
   test('has its users and alarms completely or not at all', () => {
-    const parsed = (held: object) => parseOutcome(JSON.stringify({ ...result, ...held }));
+    const parsed = (held: object) => parseOutcome('verify', JSON.stringify({ ...result, ...held }));
     for (const users of [null, 'root', {}, { enabled: 'yes', root: [] }, { enabled: true, root: [1] }])
       expect(parsed({ users })).toEqual(result);
     for (const alarms of [null, {}, [null], [{ type: 'Other', memberId: '1' }], [{ type: 'NoSpace' }]])
@@ -69,7 +70,7 @@ describe('the result of a job', () => {
       '{"error":{}}',
       '{"key":"k","checksum":"c"}',
     ]) {
-      expect(parseOutcome(message)).toBeUndefined();
+      expect(parseOutcome('verify', message)).toBeUndefined();
     }
   });
 
@@ -78,7 +79,7 @@ describe('the result of a job', () => {
       const text = formatTerminationMessage({ error: { code: 'X', message: letter.repeat(5000), permanent: false } });
       expect(Buffer.byteLength(text)).toBeLessThanOrEqual(4096);
       expect(Buffer.byteLength(text)).toBeGreaterThan(3000);
-      expect(parseOutcome(text)).toMatchObject({ error: { code: 'X' } });
+      expect(parseOutcome('verify', text)).toMatchObject({ error: { code: 'X' } });
     }
   });
 

@@ -1,10 +1,12 @@
 /** Archives that read well, but are noted as damaged. Revision N is written in minute N − 1. */
+
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import type { Moment } from '../../../src/archives/format/moment.ts';
 import { type ArchiveFacts, readFactsOfKey, writeFacts } from '../../../src/archives/stores/archive-facts.ts';
 import { newFolder } from '../../setup/folder.ts';
 import { archive } from '../../tools/archive/run.ts';
+import { lastMoment } from '../../tools/jobs/job-arguments.ts';
 import { ArchivedCluster, Bucket } from '../changes/archived-cluster.ts';
 import { atMinute, atRevision, find, findNewest, last, runInBucket, whole } from './find.ts';
 
@@ -72,10 +74,10 @@ test('a later snapshot’s own history serves in its place', async () => {
   expect(await find(bucket, atRevision(5))).toMatchObject({ ...whole(cluster, 5), base: later });
 });
 
-test.each([[[]], [['--proven']]])('newest %j takes the archive that the list advises, and says why', async (flags) => {
+test.each([{}, { proven: true }])('newest %j takes the archive that the list advises, and says why', async (newest) => {
   const { bucket, sound, damaged } = await begin('none');
   expect((await archive('list', ...(await bucket.flags()))).out).toContain(`key: ${sound}}`);
-  const found = await findNewest(bucket, ...flags);
+  const found = await findNewest(bucket, newest);
   expect(found).toMatchObject({ key: sound, notes: [expect.stringContaining(`${damaged} is noted as damaged`)] });
   expect(found.warnings).toBeUndefined();
 });
@@ -84,7 +86,7 @@ test('newest takes it with a warning if it is the only one, but never as a verif
   const { bucket, sound, damaged } = await begin('none');
   await bucket.remove(sound);
   expect(await findNewest(bucket)).toMatchObject({ key: damaged, warnings: [expect.stringMatching(WARNING)] });
-  expect(await findNewest(bucket, '--proven')).toMatchObject({ key: '' });
+  expect(await findNewest(bucket, { proven: true })).toMatchObject({ key: '' });
 });
 
 test('export warns if it has to take it, and otherwise takes the sound one', async () => {
@@ -105,7 +107,7 @@ test('a user who names it gets it, with a warning, and so do the Jobs of restore
   const { bucket, sound, damaged } = await begin('none');
   expect(await exportFrom(bucket, `--key=${damaged}`)).toMatch(WARNING);
   const warned = { key: damaged, warnings: [expect.stringMatching(WARNING)] };
-  expect(await runInBucket(bucket, 'verify', `--key=${damaged}`)).toMatchObject(warned);
-  expect(await runInBucket(bucket, 'moment', '--prefix=prod/demo/', '--last')).toMatchObject(warned);
-  expect((await runInBucket(bucket, 'verify', `--key=${sound}`)).warnings).toBeUndefined();
+  expect(await runInBucket(bucket, { verb: 'verify', key: damaged })).toMatchObject(warned);
+  expect(await runInBucket(bucket, { verb: 'moment', prefix: 'prod/demo/', moment: lastMoment })).toMatchObject(warned);
+  expect((await runInBucket(bucket, { verb: 'verify', key: sound })).warnings).toBeUndefined();
 });

@@ -1,7 +1,9 @@
 /** Asks a store for a moment as a Job does, and tells the data. */
+
 import { readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { type ChangeName, parseChangeKey } from '../../../src/archives/changes/change-keys.ts';
+import type { JobRequest, RequestOf } from '../../../src/archives/contract/job-requests.ts';
 import type { Moment } from '../../../src/archives/format/moment.ts';
 import { openMoment } from '../../../src/archives/moments/open-moment.ts';
 import { type ClusterArchives, tryPlans } from '../../../src/archives/moments/try-plans.ts';
@@ -9,6 +11,7 @@ import type { HistoryOptions } from '../../../src/archives/state/open-history.ts
 import type { Store } from '../../../src/archives/stores/store.ts';
 import { runJob } from '../../../src/tools/jobs/job-command.ts';
 import { newFolder } from '../../setup/folder.ts';
+import { toArguments } from '../../tools/jobs/job-arguments.ts';
 import { type ArchivedCluster, minute } from '../changes/archived-cluster.ts';
 
 const { signal } = new AbortController();
@@ -42,16 +45,16 @@ interface Volume {
   readonly keys?: string;
 }
 
-export const findNewest = (bucket: Volume, ...flags: string[]) =>
-  runInBucket(bucket, 'find', '--newest', '--prefix=prod/demo/', ...flags);
+export const findNewest = (bucket: Volume, newest: RequestOf<'find'>['newest'] = {}) =>
+  runInBucket(bucket, { verb: 'find', newest, prefix: 'prod/demo/' });
 
 /** Resolves to the result of a Job. */
-export async function runInBucket({ path, keys }: Volume, ...words: string[]) {
+export async function runInBucket({ path, keys }: Volume, request: JobRequest) {
   const result = `${newFolder()}/result`;
   const spec = { volume: { claimName: 'c' }, encryption: keys && { secretName: 'keys' } };
   const store = { RAFTSMAN_STORE: JSON.stringify(spec), RAFTSMAN_STORE_MOUNT: path, RAFTSMAN_STORE_KEYS: keys };
   const env = { ...store, RAFTSMAN_TERMINATION_LOG: result, RAFTSMAN_PROGRESS_PORT: '0' };
-  await runJob(words, env, { stdout() {}, stderr() {} });
+  await runJob(toArguments(request), env, { stdout() {}, stderr() {} });
   return JSON.parse(readFileSync(result, 'utf8'));
 }
 

@@ -72,10 +72,11 @@ describe('a lost cluster that was created again', () => {
     const bucket = new Bucket();
     const key = await new ArchivedCluster(bucket).write('a=1').snapshot();
     await Object.assign(new ArchivedCluster(bucket, id), { now: 5 }).snapshot();
-    const notAfter = (at: number) => `--not-after=${new Date(minute(at)).toISOString()}`;
+    const notAfter = (at: number) => ({ notAfter: new Date(minute(at)).toISOString() });
     for (const flags of [[], [notAfter(6)]])
       expect(await findNewest(bucket, ...flags)).toMatchObject({ error: ambiguous });
-    for (const flag of ['--cluster-id=c1', notAfter(3)]) expect(await findNewest(bucket, flag)).toMatchObject({ key });
+    for (const newest of [{ hints: { clusterId: 'c1' } }, notAfter(3)])
+      expect(await findNewest(bucket, newest)).toMatchObject({ key });
   });
 
   test('keeps its times apart from what the operator has seen of the new one', async () => {
@@ -106,7 +107,11 @@ test('a recovery, or a restore that went back, continues the history of its own 
 test('a restore that only the RaftCluster remembers counts as recorded', async () => {
   const { bucket, lost } = await begin();
   const key = await lost.restore('c2', 5, revisionStep + 5).snapshot();
-  expect(await findNewest(bucket, `--restores=${minute(7)},back:5:1`)).toMatchObject({ key });
+  expect(
+    await findNewest(bucket, {
+      hints: { restores: { since: minute(7), all: [{ name: 'back', restored: 5, replaced: 1 }] } },
+    }),
+  ).toMatchObject({ key });
 });
 
 test('last and the newest archive follow a restore, and its undo, of which the store has only the origin', async () => {

@@ -1,12 +1,13 @@
 /**
  * Reads what `etcdctl snapshot save` wrote from embedded members, makes archives of it, and starts clusters from them.
  */
+
 import { createHash } from 'node:crypto';
 import { readFileSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { beforeAll, describe, expect, test } from '@jest/globals';
-import { parseOutcome } from '../../../src/archives/contract/job-result.ts';
+import type { JobRequest } from '../../../src/archives/contract/job-requests.ts';
 import type { Fingerprint } from '../../../src/base/fingerprint.ts';
 import { EmbeddedEngine } from '../../../src/engines/embedded/embedded-engine.ts';
 import { runJob } from '../../../src/tools/jobs/job-command.ts';
@@ -16,6 +17,7 @@ import { startSingle } from '../../etcd/single.ts';
 import { everyKey, openData } from '../../member/data.ts';
 import { newFolder } from '../../setup/folder.ts';
 import { archive } from '../../tools/archive/run.ts';
+import { parseOutcome, toArguments } from '../../tools/jobs/job-arguments.ts';
 
 const folder = newFolder();
 
@@ -83,12 +85,12 @@ describe.each([
     const termination = place('termination.json');
     const store = { RAFTSMAN_STORE: '{"volume":{"claimName":"claim"}}', RAFTSMAN_STORE_MOUNT: folder };
     const own = { ...store, RAFTSMAN_TERMINATION_LOG: termination, RAFTSMAN_PROGRESS_PORT: '0' };
-    const job = (...argv: string[]) => runJob([...argv, `--key=${name}`], own, { stdout: () => {}, stderr: () => {} });
-    const checksum = hash && [`--checksum=${hash.update(readFileSync(place(name))).digest('hex')}`];
-    expect(await job('verify', '--engine=Embedded', ...(checksum ?? []))).toBe(0);
-    expect(parseOutcome(readFileSync(termination, 'utf8'))).toMatchObject({ ...held, engine });
+    const job = (request: JobRequest) => runJob(toArguments(request), own, { stdout: () => {}, stderr: () => {} });
+    const checksum = hash?.update(readFileSync(place(name))).digest('hex');
+    expect(await job({ verb: 'verify', key: name, engine: 'Embedded', checksum })).toBe(0);
+    expect(parseOutcome('verify', readFileSync(termination, 'utf8'))).toMatchObject({ ...held, engine });
     const fetched = place(`${name}.fetched`);
-    expect(await job('fetch', '--engine=Embedded', `--output=${fetched}`, ...(checksum ?? []))).toBe(0);
+    expect(await job({ verb: 'fetch', key: name, engine: 'Embedded', output: fetched, checksum })).toBe(0);
     const flags = ['--name=m1', '--initial-cluster=m1=http://m1:2380', `--restore-archive=${fetched}`];
     expect(everyKey(await openData(place(`${name}.data${hash ? 1 : 0}`), flags))).toEqual(keys);
   });

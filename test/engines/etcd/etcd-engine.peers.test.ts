@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { versions } from '../../../hack/kubernetes/parts.ts';
-import { type ArchiveResult, parseOutcome } from '../../../src/archives/contract/job-result.ts';
+import type { ArchiveResult } from '../../../src/archives/contract/job-result.ts';
 import { verifyArchiveFile } from '../../../src/archives/format/file.ts';
 import { EngineError } from '../../../src/base/engine-error.ts';
 import { digestKeys } from '../../../src/engines/digest-member.ts';
@@ -20,6 +20,7 @@ import { etcdctl } from '../../etcd/etcdctl.ts';
 import { startSingle } from '../../etcd/single.ts';
 import { newFolder } from '../../setup/folder.ts';
 import { until } from '../../setup/until.ts';
+import { type Asked, parseOutcome, toArguments } from '../../tools/jobs/job-arguments.ts';
 import { Pods, volumeStore } from './pods.ts';
 
 const bytes = (text: string): Uint8Array => Buffer.from(text);
@@ -235,17 +236,18 @@ describe('etcd as an engine', () => {
   describe('an archive of it', () => {
     let store: string;
     let saved: ArchiveResult;
-    const job = async (...argv: string[]) => {
+    const job = async (...asked: Asked) => {
+      const argv = toArguments(...asked);
       const log = join(store, 'termination.json');
       const env = { ...volumeStore(store).env, RAFTSMAN_TERMINATION_LOG: log, RAFTSMAN_PROGRESS_PORT: '0' };
       const quiet = { stdout: () => {}, stderr: () => {} };
       const status = await runJob(argv, env, quiet);
-      return { status, outcome: parseOutcome(readFileSync(log, 'utf8')) };
+      return { status, outcome: parseOutcome(argv[0], readFileSync(log, 'utf8')) };
     };
     beforeAll(async () => {
       store = newFolder();
       const urls = all(pods, members).map(({ url }) => url);
-      const { status, outcome } = await job('save', `--endpoints=${urls.join(',')}`, '--engine=Etcd', '--key=a.snap');
+      const { status, outcome } = await job({ verb: 'save', endpoints: urls, engine: 'Etcd', key: 'a.snap' });
       expect(status).toBe(0);
       saved = outcome as ArchiveResult;
     });
@@ -270,13 +272,13 @@ describe('etcd as an engine', () => {
         input: await unpack(readFileSync(join(store, 'a.snap'))),
       });
       expect(statusOfFile(join(store, 'state.bin'))).toMatchObject({ revision });
-      expect(await job('verify', '--key=a.snap', '--engine=Etcd')).toEqual({ status: 0, outcome: saved });
-      expect(await job('verify', '--key=a.snap', '--engine=Embedded')).toEqual({ status: 0, outcome: saved });
+      expect(await job({ verb: 'verify', key: 'a.snap', engine: 'Etcd' })).toEqual({ status: 0, outcome: saved });
+      expect(await job({ verb: 'verify', key: 'a.snap', engine: 'Embedded' })).toEqual({ status: 0, outcome: saved });
     });
 
     test('of an embedded cluster becomes a cluster of etcd', async () => {
       const single = await startSingle();
-      expect(await job('save', `--endpoints=${single.url}`, '--key=e.snap')).toMatchObject({ status: 0 });
+      expect(await job({ verb: 'save', endpoints: [single.url], key: 'e.snap' })).toMatchObject({ status: 0 });
       await single.close();
       const target = await Pods.of({
         archive: { key: 'e.snap', env: volumeStore(store).list, volumeMounts: [], volumes: [] },

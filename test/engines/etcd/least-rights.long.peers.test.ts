@@ -59,14 +59,14 @@ describe.each(all)('etcd %s', (version) => {
     await writeFile(join(folder, 'password'), 'secret\n');
     const job = jobsOf({ volume: { claimName: 'claim' } }, { RAFTSMAN_STORE_MOUNT: store }, folder);
     const save = () =>
-      job(
-        'save',
-        `--endpoints=${reader.url}`,
-        `--credentials-dir=${folder}`,
-        '--engine=Etcd',
-        '--cluster=c',
-        '--key=n/c/a.snap',
-      );
+      job({
+        verb: 'save',
+        endpoints: [reader.url],
+        credentialsDirs: [folder],
+        engine: 'Etcd',
+        cluster: 'c',
+        key: 'n/c/a.snap',
+      });
     const refused = await save();
     expect(refused).toMatchObject({ status: 3, outcome: { error: { code: 'ENGINE_FORBIDDEN', permanent: true } } });
     const command = /As root run: etcdctl (.*)$/.exec(JSON.parse(JSON.stringify(refused.outcome)).error.message)![1]!;

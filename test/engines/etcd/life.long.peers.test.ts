@@ -8,6 +8,7 @@ import { verdict } from '../../archives/format/samples.ts';
 import { patientClient } from '../../etcd/client.ts';
 import { quickElections } from '../../setup/elections.ts';
 import { newFolder } from '../../setup/folder.ts';
+import { toArguments } from '../../tools/jobs/job-arguments.ts';
 import { Pods, volumeStore } from './pods.ts';
 
 const quiet = { stdout: () => {}, stderr: () => {} };
@@ -99,8 +100,13 @@ describe.each([etcdVersions[0], etcdVersions[2], etcdVersions[3]])('a member of 
     try {
       await pods.form(1);
       const job = { ...env, RAFTSMAN_TERMINATION_LOG: join(store, 'termination.json'), RAFTSMAN_PROGRESS_PORT: '0' };
-      const flags = [`--endpoints=${pods.endpoint('e-0').url}`, '--engine=Etcd', '--key=none.snap'];
-      expect(await runJob(['save', ...flags], job, quiet)).toBe(0);
+      const save = toArguments({
+        verb: 'save',
+        endpoints: [pods.endpoint('e-0').url],
+        engine: 'Etcd',
+        key: 'none.snap',
+      });
+      expect(await runJob(save, job, quiet)).toBe(0);
       await target.form(1);
       const at = etcdProfile.restoredRevision(0);
       const empty = await target.engine.fingerprint(target.endpoint('e-0'), at);

@@ -2,6 +2,7 @@
  * etcd lets a call wait until its log reaches the index in the caller's token. A client that keeps its token must be
  * refused instead.
  */
+
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
@@ -11,6 +12,7 @@ import { authMethods } from '../../../src/etcd/methods.ts';
 import { runJob } from '../../../src/tools/jobs/job-command.ts';
 import { patientClient } from '../../etcd/client.ts';
 import { newFolder } from '../../setup/folder.ts';
+import { toArguments } from '../../tools/jobs/job-arguments.ts';
 import { Pods, volumeStore } from './pods.ts';
 
 const root = { name: 'root', password: 'secret' };
@@ -55,8 +57,8 @@ beforeAll(async () => {
   await pods.form(1);
   await withClient(pods, 'e-0', (client) => client.put({ key, value: key }));
   const job = { ...env, RAFTSMAN_TERMINATION_LOG: join(store, 'termination.json'), RAFTSMAN_PROGRESS_PORT: '0' };
-  const flags = [`--endpoints=${pods.endpoint('e-0').url}`, '--engine=Etcd', '--key=a.snap'];
-  expect(await runJob(['save', ...flags], job, { stdout: () => {}, stderr: () => {} })).toBe(0);
+  const save = toArguments({ verb: 'save', endpoints: [pods.endpoint('e-0').url], engine: 'Etcd', key: 'a.snap' });
+  expect(await runJob(save, job, { stdout: () => {}, stderr: () => {} })).toBe(0);
   await turnUsersOn(pods);
   await signIn(pods);
 });

@@ -6,6 +6,7 @@ import { runJob } from '../../../src/tools/jobs/job-command.ts';
 import { patientClient } from '../../etcd/client.ts';
 import { newFolder } from '../../setup/folder.ts';
 import { until } from '../../setup/until.ts';
+import { toArguments } from '../../tools/jobs/job-arguments.ts';
 import { Pods, volumeStore } from './pods.ts';
 
 const [six, , five, seven] = etcdVersions;
@@ -29,8 +30,8 @@ async function restored(from: EtcdVersion, to: EtcdVersion, look: (source: Pods,
       { everyMs: 100 },
     );
     const job = { ...env, RAFTSMAN_TERMINATION_LOG: join(store, 'termination.json'), RAFTSMAN_PROGRESS_PORT: '0' };
-    const flags = [`--endpoints=${source.endpoint('e-0').url}`, '--engine=Etcd', '--key=a.snap'];
-    expect(await runJob(['save', ...flags], job, { stdout: () => {}, stderr: () => {} })).toBe(0);
+    const save = toArguments({ verb: 'save', endpoints: [source.endpoint('e-0').url], engine: 'Etcd', key: 'a.snap' });
+    expect(await runJob(save, job, { stdout: () => {}, stderr: () => {} })).toBe(0);
     await look(source, target);
   } finally {
     await Promise.all([source.close(), target.close()]);

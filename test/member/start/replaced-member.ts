@@ -1,4 +1,5 @@
 /** A single member that has stopped for a restore in place with the default rules, and what it must hold afterwards. */
+
 import { cpSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from '@jest/globals';
@@ -9,6 +10,7 @@ import { authMethods, methods } from '../../../src/etcd/methods.ts';
 import { newFolder } from '../../setup/folder.ts';
 import { until } from '../../setup/until.ts';
 import { archivesPrefix, follow } from '../../tools/jobs/followed-member.ts';
+import { lastMoment } from '../../tools/jobs/job-arguments.ts';
 import { bytes, TestCluster, textOf } from '../members.ts';
 
 export const sources = ['a snapshot', 'archived changes'] as const;
@@ -44,9 +46,18 @@ export async function stopForRestore(source: (typeof sources)[number]) {
   if (source === 'archived changes') {
     moment = (await member.client.put({ key: bytes('k7'), value: bytes('replaced') })).header!.revision;
     await followed.archived(moment);
-    const roomy = '--compact-above=1000000000';
-    const { outcome } = await followed.job('moment', `--prefix=${archivesPrefix}`, '--last', roomy);
-    fetching.push(`--changes=${(outcome as ArchiveResult).changes!.folder}`, `--until=${moment}`, roomy);
+    const compactAbove = 1e9;
+    const { outcome } = await followed.job({
+      verb: 'moment',
+      prefix: archivesPrefix,
+      moment: lastMoment,
+      compactAbove,
+    });
+    fetching.push(
+      `--changes=${(outcome as ArchiveResult).changes!.folder}`,
+      `--until=${moment}`,
+      `--compact-above=${compactAbove}`,
+    );
   }
   const expected = (await listKeys()).filter(({ lease }) => lease !== ended);
 

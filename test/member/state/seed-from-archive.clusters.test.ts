@@ -1,4 +1,5 @@
 /** Tests where a new cluster may get its archive from, and which archives it accepts. */
+
 import { existsSync } from 'node:fs';
 import { mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -11,6 +12,7 @@ import { archiveOf, goodPieces, sampleState } from '../../archives/format/sample
 import { goraftFile, goraftJson } from '../../archives/format/sources/samples.ts';
 import { electionFlags, quickElections } from '../../setup/elections.ts';
 import { until } from '../../setup/until.ts';
+import { type Asked, toArguments } from '../../tools/jobs/job-arguments.ts';
 import { bytes, run, TestCluster, type TestMember } from '../members.ts';
 
 const clusters: TestCluster[] = [];
@@ -25,7 +27,7 @@ async function newCluster(size: number, token?: string): Promise<TestCluster> {
 }
 
 /** Runs a Job as its pod does, with the volume of a store at `mount`. */
-async function job(mount: string, ...argv: string[]): Promise<void> {
+async function job(mount: string, ...asked: Asked): Promise<void> {
   const said: string[] = [];
   const env = {
     RAFTSMAN_STORE: JSON.stringify({ volume: { claimName: 'archive' } }),
@@ -34,7 +36,10 @@ async function job(mount: string, ...argv: string[]): Promise<void> {
     RAFTSMAN_PROGRESS_PORT: '0',
   };
   const say = (text: string) => said.push(text);
-  expect([await runJob(argv, env, { stdout: say, stderr: say }), said.join('')]).toEqual([0, expect.any(String)]);
+  expect([await runJob(toArguments(...asked), env, { stdout: say, stderr: say }), said.join('')]).toEqual([
+    0,
+    expect.any(String),
+  ]);
 }
 
 test('HR-09: members that share a store begin with an archive in it, and none gets its state from another', async () => {
@@ -44,7 +49,7 @@ test('HR-09: members that share a store begin with an archive in it, and none ge
   for (let i = 0; i < 60; i++) await from.client.put({ key: bytes(`key-${i}`), value: sampleState(500, i) });
   const store = join(source.folder, 'store');
   await mkdir(store);
-  await job(store, 'save', `--endpoints=${from.clientUrl}`, '--key=ns/a.snap');
+  await job(store, { verb: 'save', endpoints: [from.clientUrl], key: 'ns/a.snap' });
   // The member that wrote the archive is gone, with its disk.
   await from.stop('SIGKILL');
   await rm(from.dataDir, { recursive: true });
@@ -120,7 +125,7 @@ test('a member restarts with the archive that it began with, and refuses to igno
   await mkdir(store);
   for (const name of ['a', 'b']) {
     await from.client.put({ key: bytes(name) });
-    await job(store, 'save', `--endpoints=${from.clientUrl}`, `--key=ns/${name}.snap`);
+    await job(store, { verb: 'save', endpoints: [from.clientUrl], key: `ns/${name}.snap` });
   }
   const restoring = (name: string) => `--restore-archive=${join(store, `ns/${name}.snap`)}`;
   for (let start = 0; start < 2; start++) {
@@ -140,7 +145,7 @@ test('a member that was told another first revision is of another cluster', asyn
   const [source, target] = [await newCluster(1), await newCluster(3, 'restored')];
   const store = join(source.folder, 'store');
   await mkdir(store);
-  await job(store, 'save', `--endpoints=${(await source.start()).members[0]!.clientUrl}`, '--key=ns/a.snap');
+  await job(store, { verb: 'save', endpoints: [(await source.start()).members[0]!.clientUrl], key: 'ns/a.snap' });
   const [told, alsoTold, forgotten] = target.members as [TestMember, TestMember, TestMember];
   const restoring = `--restore-archive=${join(store, 'ns/a.snap')}`;
   for (const member of [told, alsoTold]) member.start(restoring, '--restore-revision=5000000000');

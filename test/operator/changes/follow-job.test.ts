@@ -1,7 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
-import { Check } from 'typebox/schema';
-import { followedClusterSchema } from '../../../src/archives/contract/follow-report.ts';
 import type { ChangesObserved } from '../../../src/operator/changes/changes-types.ts';
+import { readRequest } from '../../../src/operator/resources/jobs/job-state.ts';
 import { expectGolden } from '../resources/golden.ts';
 import { restoreOf, settings, storeOf } from '../resources/objects.ts';
 import {
@@ -40,7 +39,7 @@ test('the Job for two clusters, a volume and a store for copies', () => {
     action.kind === 'createJob' ? [action.job] : action.kind === 'applyNetworkPolicy' ? [action.manifest] : [],
   );
   expectGolden('jobs/changes.yaml', manifests);
-  expect(readEntries(manifests[0]).map((entry) => Check(followedClusterSchema, entry))).toEqual([true, true]);
+  expect(readRequest(manifests[0] as never, 'follow')?.clusters).toHaveLength(2);
 });
 
 describe('the entry of a cluster', () => {

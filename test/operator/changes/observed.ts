@@ -3,7 +3,8 @@ import { CHANGES_ARCHIVED } from '../../../src/api/changes.ts';
 import type { AnyCluster } from '../../../src/api/cluster.ts';
 import { findCondition } from '../../../src/api/conditions.ts';
 import { timestamp } from '../../../src/api/timestamp.ts';
-import type { ClusterReport, FollowedCluster } from '../../../src/archives/contract/follow-report.ts';
+import type { ClusterReport } from '../../../src/archives/contract/follow-report.ts';
+import type { FollowedCluster } from '../../../src/archives/contract/job-requests.ts';
 import type { Job, Pod } from '../../../src/kube/kinds.ts';
 import type { Live, Manifest } from '../../../src/kube/objects.ts';
 import { planChanges } from '../../../src/operator/changes/changes-plan.ts';
@@ -127,7 +128,7 @@ export const readPod = (job: Manifest | undefined): PodSpec =>
   (job!['spec'] as { template: { spec: PodSpec } }).template.spec;
 
 export function readEntries(job: Manifest | undefined): readonly FollowedCluster[] {
-  return JSON.parse(readPod(job).containers[0]!.args[2]!.slice('--clusters='.length));
+  return JSON.parse(readPod(job).containers[0]!.args[2]!).clusters;
 }
 
 /** What the pod of a Job does: it has these reports, or none for this reason. */

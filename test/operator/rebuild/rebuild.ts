@@ -1,4 +1,5 @@
 /** A new cluster, as its real plan moves it. The test answers for its Jobs. */
+
 import type { RaftClusterStatus } from '../../../src/api/cluster.ts';
 import { timestamp } from '../../../src/api/timestamp.ts';
 import type { FoundBackups } from '../../../src/archives/contract/found-backups.ts';
@@ -14,6 +15,7 @@ import {
   jobOf,
   ownerOf,
   type policyOf,
+  runningVerb,
   type snapshotOf,
   type storeOf,
 } from '../resources/objects.ts';
@@ -86,7 +88,7 @@ export class Rebuild {
   async #run({ job: { metadata } }: Extract<ClusterAction, { kind: 'createJob' }>, now: Date, ask: Ask) {
     const answer = await ask({ ...metadata.labels, ...metadata.annotations }[STORE]!);
     const state = answer === 'hangs' ? {} : answer === 'fails' ? failedJob() : completeJob;
-    const made = jobOf(metadata.name, ownerOf('RaftCluster', 'c'), state);
+    const made = jobOf(metadata.name, ownerOf('RaftCluster', 'c'), state, runningVerb('survey'));
     const job = {
       ...made,
       metadata: {

@@ -222,7 +222,17 @@ export function diskOf(cluster: string, ordinal: number, token: string, formed =
   } as Live<PersistentVolumeClaim>;
 }
 
-export function jobOf(name: string, owner: OwnerReference, status: Job['status'] = {}, spec: object = {}): Live<Job> {
+/** The spec of a Job with these arguments behind `job`. */
+export const runningVerb = (...args: string[]) => ({
+  template: { spec: { containers: [{ name: 'job', args: ['job', ...args] }] } },
+});
+
+export function jobOf(
+  name: string,
+  owner: OwnerReference,
+  status: Job['status'] = {},
+  spec: object = runningVerb('verify'),
+): Live<Job> {
   return {
     apiVersion: 'batch/v1',
     kind: 'Job',

@@ -11,6 +11,7 @@ import type { AnyRestoreObserved } from '../../../src/operator/restores/restore-
 import { planRestore } from '../../../src/operator/restores/restore-plan.ts';
 import { membersJob } from '../../../src/operator/restores/source/source-jobs.ts';
 import { expectGolden } from '../resources/golden.ts';
+import { findRequest } from '../resources/jobs/requests.ts';
 import {
   archiveResult as anyResult,
   checksumHex,
@@ -26,6 +27,7 @@ import {
   now,
   ownerOf,
   restoreOf,
+  runningVerb,
   settings,
   snapshotOf,
   storeOf,
@@ -84,12 +86,15 @@ describe('a moment of a cluster', () => {
 
   test('is looked for by a Job, and is in the status and in the new cluster', () => {
     const [, , create] = plan(look({ restore }));
-    expect(JSON.stringify(create)).toContain(
-      JSON.stringify([
-        ...['job', 'moment', '--prefix=default/lost/', '--before-deletion-of=/registry/$$(a) b'],
-        ...['--compact-above=214748364', '--engine=Embedded', '--highest-of=default/c2/'],
-      ]),
-    );
+    expect(findRequest(create)).toEqual({
+      verb: 'moment',
+      prefix: 'default/lost/',
+      moment: { kind: 'beforeDeletion', key: '/registry/$(a) b' },
+      hints: {},
+      compactAbove: 214748364,
+      engine: 'Embedded',
+      highestOf: 'default/c2/',
+    });
     const job = jobOf('r-verify', owner, completeJob);
     const observed = look({ restore, jobs: [job], pods: [endedPod(job, JSON.stringify(found))] });
     const status = statusOf(observed)!;
@@ -137,16 +142,20 @@ describe('a moment of a cluster', () => {
   });
 
   test.each([
-    [{ revision: 7 }, '--revision=7', 'revision 7 of cluster "lost" in RaftSnapshotStore "s" is looked for'],
+    [
+      { revision: 7 },
+      { kind: 'revision', revision: 7 },
+      'revision 7 of cluster "lost" in RaftSnapshotStore "s" is looked for',
+    ],
     [
       { time: '2026-11-20T10:00:00Z' },
-      '--time=2026-11-20T10:00:00Z',
+      { kind: 'time', time: Date.parse('2026-11-20T10:00:00Z') },
       'cluster "lost" as it was at 2026-11-20T10:00:00Z in',
     ],
-    [{ last: true }, '--last', 'the newest state of cluster "lost"'],
-  ])('%j is the flag %s', (which, flag, words) => {
+    [{ last: true }, { kind: 'last' }, 'the newest state of cluster "lost"'],
+  ])('%j is the moment %j', (which, moment, words) => {
     const observed = look({ restore: restoreOf({ moment: { storeName: 's', clusterName: 'lost', ...which } }) });
-    expect(JSON.stringify(plan(observed))).toContain(flag);
+    expect(findRequest(plan(observed))).toMatchObject({ moment });
     expect(complete(observed)?.message).toContain(words);
   });
 
@@ -169,11 +178,14 @@ test('a moment of a running cluster is looked for by a Job that connects to its 
   const job = membersJob({ name: 'r-look', restore, owner, cluster, moment, revisions, settings });
   const { containers, volumes } = job.spec.template.spec!;
   const urls = [0, 1, 2].map((at) => `http://c-${at}.c-peers.default.svc:2379`);
-  expect(containers![0]!['args']).toEqual([
-    ...['job', 'moment', `--endpoints=${urls}`, '--engine=Embedded', '--revision=41'],
-    `--times=${Date.parse(revisions[0]!.time) / 1000},40`,
-    '--root-password-file=/etc/raftsman/tls/0/password',
-  ]);
+  expect(findRequest(job)).toEqual({
+    verb: 'moment',
+    endpoints: urls,
+    engine: 'Embedded',
+    moment: { kind: 'revision', revision: 41 },
+    times: [Date.parse(revisions[0]!.time) / 1000, 40],
+    rootPasswordFile: '/etc/raftsman/tls/0/password',
+  });
   expect(containers![0]!['env']).toEqual(
     withNamespaceGuard({ name: 'job', env: listBulkVariables({}, '/tmp') }, 'default').env,
   );
@@ -183,15 +195,17 @@ test('a moment of a running cluster is looked for by a Job that connects to its 
 describe('the newest archive of a cluster', () => {
   const newest = { storeName: 's', clusterName: 'lost', notAfter: '2026-11-21T00:00:00Z', verified: true };
   const restore = restoreOf({ newest });
-  const job = jobOf('r-verify', owner, completeJob);
+  const job = jobOf('r-verify', owner, completeJob, runningVerb('find'));
   const ends = (result: object) =>
     look({ restore, snapshot: undefined, jobs: [job], pods: [endedPod(job, JSON.stringify(result))] });
 
   test('is found in the store by the Job that verifies it', () => {
     const [, , create] = plan(look({ restore, snapshot: undefined }));
-    const text = JSON.stringify(create);
-    const args = ['find', '--newest', '--prefix=default/lost/', `--not-after=${newest.notAfter}`, '--proven'];
-    expect(text).toContain(JSON.stringify(args).slice(1, -1));
+    expect(findRequest(create)).toMatchObject({
+      verb: 'find',
+      prefix: 'default/lost/',
+      newest: { notAfter: newest.notAfter, proven: true },
+    });
   });
 
   test('is in the status once it is found, with the skipped ones', () => {
@@ -433,7 +447,7 @@ describe('the whole archive is verified before anything is created', () => {
     const archive = { storeName: 's', key, checksum: checksumHex };
     const observed = without(look({ restore: restoreOf({ archive }) }), 'snapshot');
     const job = plan(observed).find((action) => action.kind === 'createJob')?.job;
-    expect(JSON.stringify(job)).toContain(`--checksum=${archiveResult.checksum}`);
+    expect(findRequest(job)).toMatchObject({ checksum: checksumHex });
   });
 
   test('a complete archive that the ordered cluster could not use is rejected, and recorded', () => {

@@ -3,6 +3,7 @@
  *
  * @needs conda
  */
+
 import { readFileSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import { beforeAll, expect, test } from '@jest/globals';
@@ -10,14 +11,14 @@ import { parseAllDocuments } from 'yaml';
 import { run } from '../../../hack/kubernetes/command.ts';
 import { tool } from '../../../hack/kubernetes/go-build.ts';
 import type { PodTemplate } from '../../../src/api/pod.ts';
-import { jobVerbs } from '../../../src/archives/contract/job-verbs.ts';
 import { ownedBy } from '../../../src/kube/objects.ts';
 import { quantity } from '../../../src/kube/quantity.ts';
 import { clusterObjects } from '../../../src/operator/clusters/managed/objects/cluster-objects.ts';
-import { type JobInput, jobManifest } from '../../../src/operator/resources/jobs/job-manifest.ts';
+import { jobManifest } from '../../../src/operator/resources/jobs/job-manifest.ts';
 import type { Labels } from '../../../src/operator/resources/labels.ts';
 import type { PodSettings } from '../../../src/operator/resources/pods/restricted.ts';
 import { example, productionOnOneNode, root } from '../../e2e/namespace.ts';
+import { requests } from '../resources/jobs/requests.ts';
 import { clusterOf, namespace, settings, storeOf } from '../resources/objects.ts';
 
 interface Container extends Pick<PodTemplate, 'resources'> {
@@ -61,9 +62,10 @@ function ofOperator(name: string, spec: object, more: Partial<PodSettings> = {})
     size: 3,
     bootstrap: { store, key: 'a.snap' },
   });
-  const job = { ...common, namespace, cluster: name, labels: {}, args: [], store, worksFor: cluster.spec };
-  const verbs = Object.keys(jobVerbs) as JobInput['verb'][];
-  const jobs = verbs.map((verb) => jobManifest({ ...job, name: `${name}-${verb}`, component: 'snapshot', verb }));
+  const job = { ...common, namespace, cluster: name, labels: {}, store, worksFor: cluster.spec };
+  const jobs = Object.values(requests).map((request) =>
+    jobManifest({ ...job, name: `${name}-${request.verb}`, component: 'snapshot', request }),
+  );
   return [...Object.values(objects), ...jobs] as unknown as Made[];
 }
 

@@ -4,8 +4,9 @@
  */
 import { test } from '@jest/globals';
 import type { RaftRestore } from '../../../src/api/restore.ts';
-import type { ArchiveResult, JobOutcome, ProductComparison } from '../../../src/archives/contract/job-result.ts';
+import type { ArchiveResult, ProductComparison } from '../../../src/archives/contract/job-result.ts';
 import type { Live } from '../../../src/kube/objects.ts';
+import type { JobOutcome } from '../../tools/jobs/job-arguments.ts';
 import { expectGoldenText } from '../resources/golden.ts';
 import {
   archiveResult,

@@ -5,13 +5,13 @@
 
 import type { RaftCluster } from '../../../src/api/cluster.ts';
 import type { RaftRestore, Replacement } from '../../../src/api/restore.ts';
-import type { JobOutcome } from '../../../src/archives/contract/job-result.ts';
 import type { Engine } from '../../../src/engines/engine.ts';
 import type { KubeObject, Live } from '../../../src/kube/objects.ts';
 import { LINEAGE, objectLabels } from '../../../src/operator/resources/labels.ts';
 import { keptAside, pastRestores } from '../../../src/operator/resources/replacement/kept-aside.ts';
 import { holderEnded, replacementOf } from '../../../src/operator/resources/replacement/lock.ts';
 import type { ManualClock } from '../../base/manual-clock.ts';
+import type { JobOutcome } from '../../tools/jobs/job-arguments.ts';
 import { condition, diskOf, formedStatus, memberPod, viewsOf } from '../resources/objects.ts';
 import type { ApiServer } from './api-server.ts';
 

@@ -1,13 +1,14 @@
 /** The work on the nodes: Jobs, which use buckets in memory, and the members of restored clusters. */
 import type { RaftCluster } from '../../../src/api/cluster.ts';
 import { timestamp } from '../../../src/api/timestamp.ts';
-import type { ArchiveResult, JobOutcome } from '../../../src/archives/contract/job-result.ts';
-import { type ArchiveFacts, parseFacts } from '../../../src/archives/stores/archive-facts.ts';
+import type { ArchiveResult } from '../../../src/archives/contract/job-result.ts';
+import type { ArchiveFacts } from '../../../src/archives/stores/archive-facts.ts';
 import type { Engine } from '../../../src/engines/engine.ts';
 import type { Job } from '../../../src/kube/kinds.ts';
 import type { Live, Manifest } from '../../../src/kube/objects.ts';
 import { ownedBy } from '../../../src/kube/objects.ts';
 import type { ManualClock } from '../../base/manual-clock.ts';
+import type { JobOutcome } from '../../tools/jobs/job-arguments.ts';
 import type { ApiServer } from './api-server.ts';
 import { Members } from './members.ts';
 
@@ -124,8 +125,8 @@ export class Nodes {
     });
   }
 
-  #work({ args: [, verb, ...flags], env }: JobSpec['template']['spec']['containers'][0]): JobOutcome {
-    const given = (name: string) => flags.find((flag) => flag.startsWith(`--${name}=`))?.slice(name.length + 3) ?? '';
+  #work({ args: [, verb, request], env }: JobSpec['template']['spec']['containers'][0]): JobOutcome {
+    const given = (name: string) => JSON.parse(request!)[name] ?? '';
     if (verb === 'moment') return this.members.moment;
     const bucketIn = (prefix = '') => {
       const spec = env.find(({ name }) => name === `${prefix}RAFTSMAN_STORE`)?.value ?? '{}';
@@ -135,7 +136,7 @@ export class Nodes {
     const key = given('key');
     const missing = { error: { code: 'STORE_KEY_MISSING', message: `there is no ${key}`, permanent: true } };
     const write = (archive: ArchiveResult) => {
-      // As with --once: an archive that an earlier pod has written stays.
+      // As with `once`: an archive that an earlier pod has written stays.
       if (!bucket.has(key)) {
         bucket.set(key, { ...archive, key });
         this.written.push(key);
@@ -156,7 +157,7 @@ export class Nodes {
         return found.length === 0 ? { key: '' } : bucket.get(found.sort().at(-1)!)!;
       }
       case 'note':
-        this.noted.set(key, parseFacts(given('facts')));
+        this.noted.set(key, given('facts'));
         return { key };
       case 'delete':
         bucket.delete(key);

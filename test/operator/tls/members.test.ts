@@ -10,6 +10,7 @@ import { type Labels, TEMPLATE, TRUST } from '../../../src/operator/resources/la
 import { secretsOf } from '../../../src/operator/resources/tls/certificates.ts';
 import { buildCertificate } from '../../../src/operator/tls/cert-manager.ts';
 import { leafOf } from '../../../src/operator/tls/certificate-names.ts';
+import { findRequest } from '../resources/jobs/requests.ts';
 import { clusterOf, settings, snapshotOf, storeOf } from '../resources/objects.ts';
 
 function input(spec: object, more: Partial<ClusterInput> = {}): ClusterInput {
@@ -122,8 +123,10 @@ describe('the certificates of members', () => {
     const cluster = clusterOf('c', { tls: { mode: 'Managed' } });
     const job = saveJob({ snapshot: snapshotOf(), cluster, jobs: [], pods: [], settings }, storeOf());
     const text = JSON.stringify(job);
-    expect(text).toContain('--endpoints=https://c-0.c-peers.default.svc:2379');
-    expect(text).toContain('--tls-dir=/etc/raftsman/tls/operator,/etc/raftsman/tls/client');
+    expect(findRequest(job)).toMatchObject({
+      endpoints: expect.arrayContaining(['https://c-0.c-peers.default.svc:2379']),
+      tlsDirs: ['/etc/raftsman/tls/operator', '/etc/raftsman/tls/client'],
+    });
     expect(text).toMatch(/"secret":\{"name":"c-operator-tls",[^}]*\}[^}]*\}[^}]*\}\],"optional":true/);
     expect(text).toMatch(/"secret":\{"name":"c-client-tls",[^}]*\}[^}]*\}[^}]*\}\]\}/);
   });

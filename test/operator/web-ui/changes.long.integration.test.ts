@@ -10,7 +10,7 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import type { Browser } from 'playwright-core';
 import { jobs, pods } from '../../../src/kube/kinds.ts';
 import { isOwnedBy } from '../../../src/kube/objects.ts';
-import { argumentsOf } from '../../../src/operator/resources/jobs/job-state.ts';
+import { readRequest } from '../../../src/operator/resources/jobs/job-state.ts';
 import { CHANGES } from '../../../src/operator/resources/labels.ts';
 import { status } from '../../../src/tools/plugin/inspect/status.ts';
 import { restore } from '../../../src/tools/plugin/restore/restore.ts';
@@ -161,7 +161,8 @@ test('a pod that does not answer does not look quiet', async () => {
   const { metadata } = await until('one pod that holds no folders', async () => {
     const [pod, other] = await listFollowers();
     const { items } = await server.client.listAll(jobs, { namespace: shop.namespace, labelSelector: CHANGES });
-    const isSettled = items.length === 1 && !argumentsOf(items[0]!).join().includes('heldFolders');
+    const isSettled =
+      items.length === 1 && !readRequest(items[0]!, 'follow')!.clusters.some(({ heldFolders }) => heldFolders);
     return isSettled && other === undefined && pod && isOwnedBy(pod, items[0]!) && pod;
   });
   ground.node.kill(metadata.name, 'SIGSTOP');

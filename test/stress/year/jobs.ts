@@ -10,7 +10,7 @@ import { enterRecords, needsArchiveCheck } from '../../../src/operator/backups/s
 import { isArchiveKept, keyOfArchive, ownsArchive } from '../../../src/operator/resources/backups/archive-ownership.ts';
 import { isMarkedMissing } from '../../../src/operator/resources/backups/restorable.ts';
 import { provenOutcome } from '../../../src/operator/resources/conditions/outcome.ts';
-import { argumentsOf } from '../../../src/operator/resources/jobs/job-state.ts';
+import { readRequest } from '../../../src/operator/resources/jobs/job-state.ts';
 import { EXPIRED, INTERIM, POLICY } from '../../../src/operator/resources/labels.ts';
 import { asDeletedIfExpired, losesArchive } from '../../../src/operator/resources/stores/expired-snapshots.ts';
 import { isUsable } from '../../../src/operator/resources/stores/store-readiness.ts';
@@ -62,7 +62,7 @@ export function keepLedgers({ stores, snapshots, date }: State): void {
 function noteKept({ home, snapshots, records }: State): void {
   for (const snapshot of snapshots.filter((one) => isArchiveKept(one) && !one.status?.kept)) {
     const archive = home.archives.find(({ key }) => key === snapshot.status?.key);
-    const { kept } = readNotes(noteJob({ snapshot, settings } as never, home.resource) as never);
+    const { kept } = readNotes(noteJob({ snapshot, settings } as never, home.resource) as never)!;
     if (archive) home.objects.set(archive.key, { ...archive, kept });
     records.set(snapshot.metadata.name, { ...snapshot, status: { ...snapshot.status, kept } });
   }
@@ -73,7 +73,7 @@ function noteDamage({ home, snapshots }: State): void {
   for (const one of home.archives.filter(({ isBroken, damaged }) => isBroken && !damaged)) {
     const snapshot = snapshots.find(({ status }) => status?.key === one.key);
     const job = snapshot && noteJob({ snapshot, settings } as never, home.resource);
-    if (job) home.objects.set(one.key, { ...one, damaged: readNotes(job as never).damaged });
+    if (job) home.objects.set(one.key, { ...one, damaged: readNotes(job as never)!.damaged });
   }
 }
 
@@ -94,7 +94,9 @@ function deletesArchive({ resource, archives }: ModelStore, snapshot: Live<RaftS
   if (isMarkedMissing(snapshot) || isArchiveKept(snapshot) || needsArchiveCheck(resource, snapshot)) return false;
   if (!ownsArchive(snapshot, resource)) return false;
   const isNoted = archives.some(({ key, kept }) => kept && key === snapshot.status?.key);
-  return !isNoted || argumentsOf(deleteJob({ snapshot, settings } as never, resource) as never).includes('--also-kept');
+  return (
+    !isNoted || readRequest(deleteJob({ snapshot, settings } as never, resource) as never, 'delete')!.alsoKept === true
+  );
 }
 
 function save(state: State, record: Live<RaftSnapshot>): boolean {

@@ -8,10 +8,8 @@ import { ArchiveError } from '../../../src/archives/format/types.ts';
 import { chooseHistory, type HistoryHints } from '../../../src/archives/moments/choose-history.ts';
 import { readPast } from '../../../src/archives/moments/cluster-past.ts';
 import { HOUR_MS, MINUTE_MS } from '../../../src/base/time-units.ts';
-import { historyFlags } from '../../../src/operator/restores/source/source-jobs.ts';
+import { describeHints } from '../../../src/operator/restores/source/source-jobs.ts';
 import { planExpiry } from '../../../src/tools/changes/keeping/plan-keeping.ts';
-import { parseJob } from '../../../src/tools/jobs/job-flags.ts';
-import { parseHints } from '../../../src/tools/jobs/moment/moment-flags.ts';
 import { clusterOf, restoreOf } from '../../operator/resources/objects.ts';
 import type { Chance } from '../soak/random.ts';
 import { ModelStore } from './model-store.ts';
@@ -75,8 +73,7 @@ function writeBeside({ home, now, keepDays }: State, restored: number, began: nu
 /** What the operator tells the Job of a running cluster. */
 function askAs(clusterId: string, creationTimestamp: string): HistoryHints {
   const restore = restoreOf({ moment: { clusterName: 'c', storeName: 's', last: true } });
-  const flags = historyFlags({ restore, newestOf: clusterOf('c', {}, { clusterId }, { creationTimestamp }) });
-  return parseHints(parseJob(['moment', `--prefix=${PREFIX}`, '--last', ...flags])!.given);
+  return describeHints({ restore, newestOf: clusterOf('c', {}, { clusterId }, { creationTimestamp }) });
 }
 
 /** The ID of the history. Undefined if the restore is refused. */

@@ -60,7 +60,7 @@ async function begin(cold: RegExp, { hasChanges = true, isThawed = false } = {})
     store: open(endpoint),
     list: (...flags: string[]) => archive('list', `--store=${manifest}`, ...flags),
     run: (...words: string[]) => archive(...words, `--store=${manifest}`, '--cluster=prod/demo'),
-    newest: async (...flags: string[]) => (await job('find', '--newest', '--prefix=prod/demo/', ...flags)).outcome,
+    newest: async (newest = {}) => (await job({ verb: 'find', newest, prefix: 'prod/demo/' })).outcome,
   };
 }
 
@@ -99,11 +99,11 @@ test.each([/at2-/, /at2-.*snap/, /4-from/])(
 
 test.each([/at6-/, /at6-.*snap/])('older data never stand in for a cold %s', async (cold) => {
   const place = await begin(cold, { hasChanges: false });
-  for (const flags of [[], ['--cluster-id=c1']])
-    expect(await place.newest(...flags)).toMatchObject({ error: needsThaw });
+  for (const newest of [{}, { hints: { clusterId: 'c1' } }])
+    expect(await place.newest(newest)).toMatchObject({ error: needsThaw });
   await expect(find(place, last)).rejects.toMatchObject(needsThaw);
   expect(await place.run('get', 'a')).toMatchObject({ status: 1, err: needsThaw.message });
-  expect(await place.newest(`--not-after=${new Date(minute(4)).toISOString()}`)).toMatchObject({ revision: 4 });
+  expect(await place.newest({ notAfter: new Date(minute(4)).toISOString() })).toMatchObject({ revision: 4 });
 });
 
 test.each([/at6-/, /at6-.*snap/])('an older snapshot and its changes lead past a cold %s', async (cold) => {

@@ -1,4 +1,5 @@
 /** Runs a follower beside real members and a real S3 server, and compares what it has stored with the members. */
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { rmSync } from 'node:fs';
@@ -8,11 +9,8 @@ import { coverRevisions, findRuns } from '../../../src/archives/changes/change-c
 import { changesPrefix } from '../../../src/archives/changes/change-keys.ts';
 import { readChanges } from '../../../src/archives/changes/change-object.ts';
 import { listChanges, listFolders } from '../../../src/archives/changes/list-changes.ts';
-import {
-  type ClusterReport,
-  type FollowedCluster,
-  parseFollowReport,
-} from '../../../src/archives/contract/follow-report.ts';
+import { type ClusterReport, parseFollowReport } from '../../../src/archives/contract/follow-report.ts';
+import type { FollowedCluster, RequestOf } from '../../../src/archives/contract/job-requests.ts';
 import type { Keys } from '../../../src/archives/format/types.ts';
 import { openStore } from '../../../src/archives/stores/open-store.ts';
 import type { Store } from '../../../src/archives/stores/store.ts';
@@ -29,6 +27,7 @@ import { newFolder } from '../../setup/folder.ts';
 import { freePort } from '../../setup/ports.ts';
 import { compiled, mainFile } from '../../setup/program.ts';
 import { until } from '../../setup/until.ts';
+import { toArguments } from '../jobs/job-arguments.ts';
 import { jobsOf } from '../jobs/store-jobs.ts';
 
 export const engines = ['Embedded', 'Etcd'] as const;
@@ -150,10 +149,10 @@ export async function placeFor(members: Pick<FollowedCluster, 'engine' | 'endpoi
     /** As `[first, last]`. */
     runs: async (folder = prefix) => findRuns(await listChanges(store, folder)).map(({ first, last }) => [first, last]),
     /** Takes a snapshot, as its Job does. */
-    async save(...flags: readonly string[]) {
+    async save(more: Partial<RequestOf<'save'>> = {}) {
       const key = `${prefix.replace('.changes', '')}s${++count}-0123abcd.snap`;
       const job = jobsOf(specOf(s3.endpoint), environment, newFolder());
-      const outcome = await job('save', `--key=${key}`, `--endpoints=${endpoints}`, `--engine=${engine}`, ...flags);
+      const outcome = await job({ verb: 'save', key, endpoints: endpoints, engine, ...more });
       expect(outcome).toMatchObject({ status: 0 });
     },
     /** In this process. */
@@ -191,11 +190,11 @@ export async function placeFor(members: Pick<FollowedCluster, 'engine' | 'endpoi
     /** As a process. `before`: arguments for Node. */
     async pod(more: Partial<FollowedCluster> = {}, before: readonly string[] = [], env: NodeJS.ProcessEnv = {}) {
       const [port, folder] = [await freePort(), newFolder()];
-      const child = spawn(process.execPath, [...before, mainFile, 'job', 'follow', `--spool=${folder}`], {
+      const args = toArguments({ verb: 'follow', clusters: [{ ...cluster, ...more }], spool: folder });
+      const child = spawn(process.execPath, [...before, mainFile, 'job', ...args], {
         env: {
           ...compiled,
           ...environment,
-          RAFTSMAN_CLUSTERS: JSON.stringify([{ ...cluster, ...more }]),
           RAFTSMAN_STORE: JSON.stringify(specOf(front.endpoint)),
           RAFTSMAN_PROGRESS_PORT: String(port),
           RAFTSMAN_TERMINATION_LOG: `${folder}/termination`,

@@ -116,7 +116,7 @@ test.each(engines)('%s: a snapshot is wanted when users change, also between two
   await client.call(authMethods.userGrantRole, { user: 'root', role: 'root' });
   await client.call(authMethods.authEnable, {});
   await first.says('the wish', (one) => one.wantsSnapshotFor === 'Users');
-  await place.save(`--root-password-file=${rootPasswordFile}`);
+  await place.save({ rootPasswordFile });
   first.reports(new URLSearchParams({ demo: 'other' }));
   await first.says('no wish', (one) => one.wantsSnapshotFor === undefined);
   const root = signInAsRoot(member.endpoints);
@@ -169,7 +169,7 @@ test('changes that a pod has missed for a minute are undated, also for the next 
   const { undated } = await third.says('the wish', (one) => one.wantsSnapshotFor === 'Times');
   expect(undated).toHaveLength(1);
   const [from, end] = [undated![0]!.from, undated![0]!.until].map((time) => Math.floor(Date.parse(time) / 1000));
-  await place.save(`--times=${from},1,${end! - from! - 3},0,3,3`);
+  await place.save({ times: [from!, 1, end! - from! - 3, 0, 3, 3] });
   third.reports(new URLSearchParams({ demo: 'other' }));
   expect((await third.says('no wish', (one) => one.wantsSnapshotFor === undefined)).undated).toBeUndefined();
 });

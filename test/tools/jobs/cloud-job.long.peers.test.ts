@@ -22,13 +22,19 @@ afterAll(async () => {
 /** The whole life of an archive, through the Jobs of its store. */
 async function live(spec: StoreSpec, credentials: Environment): Promise<void> {
   const job = jobsOf(spec, credentials, folder);
-  expect((await job('check')).status).toBe(0);
-  const saved = await job('save', '--once', `--endpoints=${member.url}`, '--cluster=demo', '--key=ns/demo/a.snap');
+  expect((await job({ verb: 'check' })).status).toBe(0);
+  const saved = await job({
+    verb: 'save',
+    once: true,
+    endpoints: [member.url],
+    cluster: 'demo',
+    key: 'ns/demo/a.snap',
+  });
   expect(saved).toMatchObject({ status: 0, outcome: { keys: 12, revision: 13 } });
-  expect(await job('verify', '--key=ns/demo/a.snap')).toEqual(saved);
+  expect(await job({ verb: 'verify', key: 'ns/demo/a.snap' })).toEqual(saved);
   expect(await job('fetch', '--key=ns/demo/a.snap', `--output=${folder}/a.snap`)).toEqual(saved);
-  expect((await job('delete', '--key=ns/demo/a.snap')).status).toBe(0);
-  expect(await job('verify', '--key=ns/demo/a.snap')).toMatchObject({
+  expect((await job({ verb: 'delete', key: 'ns/demo/a.snap' })).status).toBe(0);
+  expect(await job({ verb: 'verify', key: 'ns/demo/a.snap' })).toMatchObject({
     status: 3,
     outcome: { error: { code: 'STORE_KEY_MISSING' } },
   });

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, test } from '@jest/globals';
-import { type ArchiveResult, type JobOutcome, parseOutcome } from '../../../src/archives/contract/job-result.ts';
+import type { ArchiveResult } from '../../../src/archives/contract/job-result.ts';
 import type { TakenFacts } from '../../../src/archives/format/types.ts';
 import { S3Store } from '../../../src/archives/stores/s3/s3.ts';
 import { runJob } from '../../../src/tools/jobs/job-command.ts';
@@ -9,6 +9,7 @@ import { collect, sampleMeta, sampleState, stream, written } from '../../archive
 import { type CuttingProxy, startCuttingProxy } from '../../archives/stores/cutting-proxy.ts';
 import { type S3Server, startS3 } from '../../archives/stores/s3/versitygw.ts';
 import { newFolder } from '../../setup/folder.ts';
+import { type JobOutcome, parseOutcome, toArguments } from './job-arguments.ts';
 import { startRefusingFront } from './refusing-front.ts';
 
 /** A server with credentials of its own, and a proxy in front of it whose connections can break. */
@@ -68,8 +69,8 @@ async function copy(target = away.way.endpoint): Promise<{ status: number; outco
     RAFTSMAN_STORE_PATIENCE: '0',
     RAFTSMAN_PROGRESS_PORT: '0',
   };
-  const status = await runJob(['copy', `--from=${from}`, `--key=${key}`], env, { stdout: () => {}, stderr: () => {} });
-  return { status, outcome: parseOutcome(await readFile(log, 'utf8')) };
+  const status = await runJob(toArguments({ verb: 'copy', from, key }), env, { stdout: () => {}, stderr: () => {} });
+  return { status, outcome: parseOutcome('copy', await readFile(log, 'utf8')) };
 }
 
 const passing = (code: string) => ({ status: 1, outcome: { error: { code, permanent: false } } });

@@ -1,7 +1,7 @@
 import { mkdir, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { beforeAll, beforeEach, expect, test } from '@jest/globals';
-import { type ArchiveResult, type JobOutcome, parseOutcome } from '../../../src/archives/contract/job-result.ts';
+import type { ArchiveResult } from '../../../src/archives/contract/job-result.ts';
 import type { TakenFacts } from '../../../src/archives/format/types.ts';
 import { readFacts, writeFacts } from '../../../src/archives/stores/archive-facts.ts';
 import { environmentOf } from '../../../src/archives/stores/source-and-target.ts';
@@ -11,6 +11,7 @@ import { Tracker } from '../../../src/tools/jobs/job-report.ts';
 import { copy as copyArchive } from '../../../src/tools/jobs/verbs/copy.ts';
 import { hex, mixedState, sampleMeta, written } from '../../archives/format/samples.ts';
 import { newFolder } from '../../setup/folder.ts';
+import { type JobOutcome, parseOutcome, toArguments } from './job-arguments.ts';
 
 let folder: string;
 let bytes: Uint8Array;
@@ -39,7 +40,7 @@ let keys: { source?: string; target?: string };
 const spec = (secretName?: string) =>
   JSON.stringify({ volume: { claimName: 'claim' }, ...(secretName ? { encryption: { secretName } } : {}) });
 
-async function copy(...argv: string[]): Promise<{ status: number; outcome: JobOutcome | undefined }> {
+async function copy(more = {}): Promise<{ status: number; outcome: JobOutcome | undefined }> {
   const log = join(folder, 'termination.json');
   const env = {
     SOURCE_RAFTSMAN_STORE: spec(keys.source && 'near'),
@@ -51,9 +52,11 @@ async function copy(...argv: string[]): Promise<{ status: number; outcome: JobOu
     RAFTSMAN_TERMINATION_LOG: log,
     RAFTSMAN_PROGRESS_PORT: '0',
   };
-  const flags = [`--from=${first}`, `--key=${second}`, ...argv];
-  const status = await runJob(['copy', ...flags], env, { stdout: () => {}, stderr: () => {} });
-  return { status, outcome: parseOutcome(await readFile(log, 'utf8')) };
+  const status = await runJob(toArguments({ verb: 'copy', from: first, key: second, ...more }), env, {
+    stdout: () => {},
+    stderr: () => {},
+  });
+  return { status, outcome: parseOutcome('copy', await readFile(log, 'utf8')) };
 }
 
 const copied = () => readFile(join(folder, 'target', second));
@@ -67,7 +70,7 @@ test('a copy has the same bytes and the same facts as the first archive', async 
   expect(Buffer.compare(await copied(), bytes)).toBe(0);
   const { checksum, sizeBytes } = outcome as { checksum: string; sizeBytes: number };
   expect(sizeBytes).toBe(bytes.length);
-  expect(await copy(`--checksum=${checksum}`, `--size=${sizeBytes}`)).toEqual({ status, outcome });
+  expect(await copy({ checksum, sizeBytes })).toEqual({ status, outcome });
 });
 
 test('a copy keeps the record of a restore and the ID of its Kubernetes, also once it is proven', async () => {
@@ -85,7 +88,7 @@ test('a copy keeps the record of a restore and the ID of its Kubernetes, also on
     RAFTSMAN_TERMINATION_LOG: join(folder, 'result'),
     RAFTSMAN_PROGRESS_PORT: '0',
   };
-  await runJob(['verify', `--key=${second}`, '--note=Checksum'], env, { stdout() {}, stderr() {} });
+  await runJob(toArguments({ verb: 'verify', key: second, note: 'Checksum' }), env, { stdout() {}, stderr() {} });
   expect(await readFacts(new VolumeStore(target), { key: second, ...facts })).toMatchObject({
     ...facts,
     verification: { mode: 'Checksum' },
@@ -95,7 +98,7 @@ test('a copy keeps the record of a restore and the ID of its Kubernetes, also on
 test('a whole copy of an earlier pod is kept, even if the first archive no longer exists', async () => {
   const done = await copy();
   await rm(join(folder, 'source', first));
-  expect(await copy(`--checksum=${(done.outcome as { checksum: string }).checksum}`)).toEqual(done);
+  expect(await copy({ checksum: (done.outcome as ArchiveResult).checksum })).toEqual(done);
 });
 
 const spoil = async (change: (archive: Buffer) => void) => {
@@ -104,21 +107,21 @@ const spoil = async (change: (archive: Buffer) => void) => {
   await put(join('source', first), spoilt);
 };
 
-test.each<[string, string, readonly string[], () => Promise<unknown>]>([
-  ['is gone', 'STORE_KEY_MISSING', [], () => rm(join(folder, 'source', first))],
-  ['is cut', 'ARCHIVE_TRUNCATED', [], () => truncate(join(folder, 'source', first), bytes.length - 9)],
-  ['has a changed byte', 'ARCHIVE_', [], () => spoil((archive) => (archive[archive.length >> 1]! ^= 4))],
+test.each<[string, string, object, () => Promise<unknown>]>([
+  ['is gone', 'STORE_KEY_MISSING', {}, () => rm(join(folder, 'source', first))],
+  ['is cut', 'ARCHIVE_TRUNCATED', {}, () => truncate(join(folder, 'source', first), bytes.length - 9)],
+  ['has a changed byte', 'ARCHIVE_', {}, () => spoil((archive) => (archive[archive.length >> 1]! ^= 4))],
   [
     'has bytes after its end',
     'ARCHIVE_TRAILING_BYTES',
-    [],
+    {},
     () => put(join('source', first), Buffer.concat([bytes, bytes])),
   ],
-  ['is another good one', 'ARCHIVE_CHANGED', [`--checksum=${'0'.repeat(64)}`], async () => {}],
-  ['has another size', 'ARCHIVE_CHANGED', ['--size=7'], async () => {}],
-])('nothing is written if the first archive %s', async (_, code, flags, spoils) => {
+  ['is another good one', 'ARCHIVE_CHANGED', { checksum: '0'.repeat(64) }, async () => {}],
+  ['has another size', 'ARCHIVE_CHANGED', { sizeBytes: 7 }, async () => {}],
+])('nothing is written if the first archive %s', async (_, code, more, spoils) => {
   await spoils();
-  const { status, outcome } = await copy(...flags);
+  const { status, outcome } = await copy(more);
   expect({ status, outcome }).toMatchObject({
     status: 3,
     outcome: { error: { code: expect.stringContaining(code), permanent: true } },

@@ -4,6 +4,7 @@
  *
  * @needs root conda go
  */
+
 import { execFile } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -21,6 +22,7 @@ import type { EtcdClient } from '../../../src/etcd/client.ts';
 import { patientClient } from '../../etcd/client.ts';
 import { newFolder } from '../../setup/folder.ts';
 import { archive } from '../archive/run.ts';
+import { beforeDeletion } from './job-arguments.ts';
 import { jobsOf, type StoreJob } from './store-jobs.ts';
 
 const encryption = {
@@ -126,8 +128,8 @@ describe.each(['Embedded', 'Etcd'] as const)('a Kubernetes in a member of %s', (
     return Object.fromEntries(all.filter(([key]) => part.test(key!)));
   }
 
-  async function momentBefore(key: string, source = `--endpoints=${url}`): Promise<MomentResult> {
-    const { outcome } = await job('moment', source, `--engine=${engine}`, `--before-deletion-of=${key}`);
+  async function momentBefore(key: string, source: object = { endpoints: [url] }): Promise<MomentResult> {
+    const { outcome } = await job({ verb: 'moment', ...source, engine, moment: beforeDeletion(key) });
     expect(outcome).toHaveProperty('revision');
     return outcome as MomentResult;
   }
@@ -145,9 +147,9 @@ describe.each(['Embedded', 'Etcd'] as const)('a Kubernetes in a member of %s', (
     expect((await objectsAt(inShop, revision + 1))[key]).not.toBe(before[key]);
 
     const saved = 'ns/demo/a-0badcafe.snap';
-    const { outcome } = await job('save', `--endpoints=${url}`, `--engine=${engine}`, `--key=${saved}`);
+    const { outcome } = await job({ verb: 'save', endpoints: [url], engine, key: saved });
     expect(outcome).toHaveProperty('checksum');
-    expect(await momentBefore(key, '--prefix=ns/demo/')).toMatchObject({ key: saved, revision });
+    expect(await momentBefore(key, { prefix: 'ns/demo/' })).toMatchObject({ key: saved, revision });
     const { out } = await archive('log', join(store, saved), `--prefix=${key}`, '--what=delete');
     expect(out.split('\n').at(-2)).toContain(`--at ${revision} --into`);
   });

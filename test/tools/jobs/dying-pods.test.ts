@@ -1,7 +1,8 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
-import { type ArchiveResult, type JobOutcome, parseOutcome } from '../../../src/archives/contract/job-result.ts';
+import type { JobRequest } from '../../../src/archives/contract/job-requests.ts';
+import type { ArchiveResult } from '../../../src/archives/contract/job-result.ts';
 import { parseFacts } from '../../../src/archives/stores/archive-facts.ts';
 import { runArchiveJob } from '../../../src/tools/jobs/archive-command.ts';
 import { hex } from '../../archives/format/samples.ts';
@@ -9,6 +10,7 @@ import { patientClient } from '../../etcd/client.ts';
 import { type Single, startSingle } from '../../etcd/single.ts';
 import { newFolder } from '../../setup/folder.ts';
 import { Bucket, Pod } from './dying-pods.ts';
+import { type JobOutcome, parseOutcome, toArguments } from './job-arguments.ts';
 
 /**
  * If the pod of a Job dies, at any point, the Job creates another one. After that, the store looks as if no pod had
@@ -18,7 +20,7 @@ import { Bucket, Pod } from './dying-pods.ts';
 const key = 'ns/demo/a-0badcafe.snap';
 const beside = key.replace('snap', 'json');
 const second = 'ns/demo/a-away-0badcafe.snap';
-const lock = '--lock-days=40';
+const lock = { lockDays: 40 };
 
 let member: Single;
 let folder: string;
@@ -36,7 +38,7 @@ interface Buckets {
   readonly away: Bucket;
 }
 
-async function run(pod: Pod, argv: readonly string[]): Promise<{ status: number; outcome: JobOutcome | undefined }> {
+async function run(pod: Pod, request: JobRequest): Promise<{ status: number; outcome: JobOutcome | undefined }> {
   const spec = (bucket: keyof Buckets) => JSON.stringify({ s3: { bucket } });
   const log = join(folder, 'termination.json');
   const env = {
@@ -46,8 +48,13 @@ async function run(pod: Pod, argv: readonly string[]): Promise<{ status: number;
     RAFTSMAN_TERMINATION_LOG: log,
     RAFTSMAN_PROGRESS_PORT: '0',
   };
-  const status = await runArchiveJob(argv, env, { stdout: () => {}, stderr: () => {} }, { open: pod.open });
-  return { status, outcome: parseOutcome(await readFile(log, 'utf8')) };
+  const status = await runArchiveJob(
+    toArguments(request),
+    env,
+    { stdout: () => {}, stderr: () => {} },
+    { open: pod.open },
+  );
+  return { status, outcome: parseOutcome(request.verb, await readFile(log, 'utf8')) };
 }
 
 /** The data change, so that a second archive differs from the first. */
@@ -62,18 +69,18 @@ async function write(): Promise<void> {
  * then looks at the stores. Resolves to the requests.
  */
 async function dieEverywhere(
-  argv: readonly string[],
+  request: JobRequest,
   prepare: () => Promise<Buckets>,
   check: (end: Awaited<ReturnType<typeof run>>, buckets: Buckets, before: Buckets) => void,
 ): Promise<readonly string[]> {
   for (let requests = 0; ; requests++) {
     const buckets = await prepare();
     const first = new Pod({ ...buckets }, requests);
-    await run(first, argv);
+    await run(first, request);
     const before = { near: copyOf(buckets.near), away: copyOf(buckets.away) };
     await write();
     try {
-      check(await run(new Pod({ ...buckets }), argv), buckets, before);
+      check(await run(new Pod({ ...buckets }), request), buckets, before);
     } catch (error) {
       (error as Error).message = `dead after "${first.asked.at(-1)}": ${(error as Error).message}`;
       throw error;
@@ -89,7 +96,14 @@ function copyOf({ objects, holds }: Bucket): Bucket {
 }
 
 const empty = async (): Promise<Buckets> => ({ near: new Bucket(), away: new Bucket() });
-const save = () => ['save', `--endpoints=${member.url}`, `--key=${key}`, '--once', '--refuse-others=ns/demo/a-', lock];
+const save = (): JobRequest => ({
+  verb: 'save',
+  endpoints: [member.url],
+  key,
+  once: true,
+  refuseOthers: 'ns/demo/a-',
+  ...lock,
+});
 
 /**
  * Expects one archive under this key, locked and with its facts beside it. If a whole archive was there before, it must
@@ -130,7 +144,7 @@ describe('a pod dies at any request', () => {
   };
 
   test('of copy: there is one copy with its lock and its facts, and the first archive is unchanged', async () => {
-    const copy = ['copy', `--from=${key}`, `--key=${second}`, lock];
+    const copy: JobRequest = { verb: 'copy', from: key, key: second, ...lock };
     await dieEverywhere(copy, saved, ({ status, outcome }, { near, away }, before) => {
       expect(status).toBe(0);
       expectOne(away, before.away, second, outcome);
@@ -139,22 +153,18 @@ describe('a pod dies at any request', () => {
   });
 
   test('of delete: neither the archive nor its facts remain', async () => {
-    await dieEverywhere(['delete', `--key=${key}`], saved, ({ status }, { near }) => {
+    await dieEverywhere({ verb: 'delete', key }, saved, ({ status }, { near }) => {
       expect([status, near.objects.size]).toEqual([0, 0]);
     });
   });
 
   test('of a verification: the facts record it, and the archive is unchanged', async () => {
-    await dieEverywhere(
-      ['verify', `--key=${key}`, '--note=Checksum'],
-      saved,
-      ({ status, outcome }, { near }, before) => {
-        expect(status).toBe(0);
-        expectOne(near, before.near, key, outcome);
-        const facts = parseFacts(near.objects.get(beside)!.bytes.toString());
-        expect(facts).toMatchObject({ verification: { mode: 'Checksum' } });
-      },
-    );
+    await dieEverywhere({ verb: 'verify', key, note: 'Checksum' }, saved, ({ status, outcome }, { near }, before) => {
+      expect(status).toBe(0);
+      expectOne(near, before.near, key, outcome);
+      const facts = parseFacts(near.objects.get(beside)!.bytes.toString());
+      expect(facts).toMatchObject({ verification: { mode: 'Checksum' } });
+    });
   });
 });
 
@@ -164,12 +174,12 @@ describe('a pod sleeps before any request, as its machine may, while another one
     expect(await run(new Pod({ ...buckets }), save())).toMatchObject({ status: 0 });
     return buckets;
   };
-  test.each<[string, () => string[], () => Promise<Buckets>, keyof Buckets, string]>([
+  test.each<[string, () => JobRequest, () => Promise<Buckets>, keyof Buckets, string]>([
     ['save', save, empty, 'near', key],
-    ['copy', () => ['copy', `--from=${key}`, `--key=${second}`, lock], first, 'away', second],
+    ['copy', (): JobRequest => ({ verb: 'copy', from: key, key: second, ...lock }), first, 'away', second],
   ])(
     'of %s: the archive whose checksum is recorded stays, and both pods report it',
-    async (_, argv, prepare, where, name) => {
+    async (_, request, prepare, where, name) => {
       for (let requests = 0, woke = true; woke; requests++) {
         const buckets = await prepare();
         let other: JobOutcome | undefined;
@@ -177,9 +187,9 @@ describe('a pod sleeps before any request, as its machine may, while another one
         const pod = new Pod({ ...buckets }, requests, async () => {
           woke = true;
           await write();
-          other = (await run(new Pod({ ...buckets }), argv())).outcome;
+          other = (await run(new Pod({ ...buckets }), request())).outcome;
         });
-        const { status, outcome } = await run(pod, argv());
+        const { status, outcome } = await run(pod, request());
         if (!woke) continue;
         const { checksum } = (other ?? {}) as ArchiveResult;
         const stored = hex(buckets[where].objects.get(name)!.bytes);

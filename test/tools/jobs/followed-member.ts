@@ -1,4 +1,5 @@
 /** A real member whose changes the real follower archives into a folder, and the Jobs of that store. */
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readdirSync } from 'node:fs';
@@ -6,12 +7,13 @@ import { join } from 'node:path';
 import { expect } from '@jest/globals';
 import type { EngineType } from '../../../src/api/engine.ts';
 import { changesPrefix, parseChangeKey } from '../../../src/archives/changes/change-keys.ts';
-import type { FollowedCluster } from '../../../src/archives/contract/follow-report.ts';
+import type { FollowedCluster } from '../../../src/archives/contract/job-requests.ts';
 import type { ArchiveResult } from '../../../src/archives/contract/job-result.ts';
 import { volumeStore } from '../../engines/etcd/pods.ts';
 import { newFolder } from '../../setup/folder.ts';
 import { compiled, mainFile } from '../../setup/program.ts';
 import { until } from '../../setup/until.ts';
+import { toArguments } from './job-arguments.ts';
 import { jobsOf } from './store-jobs.ts';
 
 export const archivesPrefix = 'ns/demo/';
@@ -26,8 +28,8 @@ export async function follow(engine: EngineType, url: string, folder = newFolder
     ...{ endpoints: [url], everySeconds: 0.05, keepDays: 7 },
   };
   const own = newFolder();
-  const flags = [`--clusters=${JSON.stringify([cluster])}`, `--spool=${own}`];
-  const child = spawn(process.execPath, [mainFile, 'job', 'follow', ...flags], {
+  const args = toArguments({ verb: 'follow', clusters: [cluster], spool: own });
+  const child = spawn(process.execPath, [mainFile, 'job', ...args], {
     env: { ...compiled, ...store.env, RAFTSMAN_TERMINATION_LOG: join(own, 'end.json'), RAFTSMAN_PROGRESS_PORT: '0' },
     stdio: ['ignore', 'ignore', 'pipe'],
   });
@@ -56,7 +58,7 @@ export async function follow(engine: EngineType, url: string, folder = newFolder
   const job = jobsOf({ volume: { claimName: 'claim' } }, store.env, newFolder());
   const save = async (name: string) => {
     const key = `${archivesPrefix}${name}-0badcafe.snap`;
-    const { status, outcome } = await job('save', `--endpoints=${url}`, `--engine=${engine}`, `--key=${key}`);
+    const { status, outcome } = await job({ verb: 'save', endpoints: [url], engine, key });
     expect([status, outcome]).toMatchObject([0, { key }]);
     return outcome as ArchiveResult & { readonly revision: number };
   };

@@ -79,7 +79,7 @@ describe('a snapshot that another tool has left in a bucket', () => {
   test.each(Object.entries(places))(
     'of %s is verified, with the data that its member had, and fetched in the form of etcd’s own tool',
     async (name, key) => {
-      const { status, outcome } = await job('verify', `--key=${key}`, '--engine=Etcd');
+      const { status, outcome } = await job({ verb: 'verify', key, engine: 'Etcd' });
       expect([status, outcome]).toMatchObject([
         0,
         { key, engine: 'Etcd', ...held, stateBytes: saved.length, sealed: name !== 'folder' },
@@ -102,7 +102,7 @@ describe('a snapshot that another tool has left in a bucket', () => {
     mountDisk(disk, size);
     try {
       const flags = ['--engine=Etcd', '--extract', `--output=${join(disk, 'restore.db')}`];
-      const { outcome } = await job('verify', `--key=${places.druid}`, '--engine=Etcd');
+      const { outcome } = await job({ verb: 'verify', key: places.druid, engine: 'Etcd' });
       const { checksum } = outcome as ArchiveResult;
       expect((await job('fetch', `--key=${places.druid}`, ...flags, `--checksum=${checksum}`)).status).toBe(0);
       expect(readFileSync(join(disk, 'restore.db')).equals(saved)).toBe(true);
@@ -127,7 +127,7 @@ describe('a snapshot that another tool has left in a bucket', () => {
 });
 
 test.each(Object.entries(places))('of %s can also start a member of the embedded engine', async (name, key) => {
-  const { status, outcome } = await job('verify', `--key=${key}`, '--engine=Embedded');
+  const { status, outcome } = await job({ verb: 'verify', key, engine: 'Embedded' });
   expect([status, outcome]).toMatchObject([0, { key, engine: 'Etcd', ...held }]);
   const output = join(folder, `${name}.fetched`);
   const { checksum } = outcome as ArchiveResult;
@@ -149,7 +149,7 @@ test.each(Object.entries(places))('of %s can also start a member of the embedded
 
 describe('other files are refused for good, with the reason', () => {
   const refusal = async (key: string) => {
-    const { status, outcome } = await job('verify', `--key=${key}`, '--engine=Etcd');
+    const { status, outcome } = await job({ verb: 'verify', key, engine: 'Etcd' });
     expect(status).toBe(3);
     return (outcome as JobFailure).error;
   };

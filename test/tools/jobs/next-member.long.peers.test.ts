@@ -1,8 +1,9 @@
 /** If a member's machine dies while it sends a snapshot, another member sends it seconds later. */
+
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { parseOutcome } from '../../../src/archives/contract/job-result.ts';
+import type { EngineType } from '../../../src/api/engine.ts';
 import { runJob } from '../../../src/tools/jobs/job-command.ts';
 import { sampleState } from '../../archives/format/samples.ts';
 import { Pods } from '../../engines/etcd/pods.ts';
@@ -11,6 +12,7 @@ import { type Single, startSingle } from '../../etcd/single.ts';
 import { newFolder } from '../../setup/folder.ts';
 import { archive } from '../archive/run.ts';
 import { startDyingWay } from './dying-way.ts';
+import { parseOutcome, toArguments } from './job-arguments.ts';
 
 let embedded: Single;
 let pods: Pods;
@@ -32,7 +34,7 @@ afterAll(async () => {
   await embedded?.close();
 });
 
-async function save(engine: string, endpoints: readonly string[]) {
+async function save(engine: EngineType, endpoints: readonly string[]) {
   const log = join(folder, `${engine}.json`);
   const env = {
     RAFTSMAN_STORE: JSON.stringify({ volume: { claimName: 'claim', path: engine } }),
@@ -44,16 +46,16 @@ async function save(engine: string, endpoints: readonly string[]) {
   const say = (text: string) => {
     said += text;
   };
-  const argv = ['save', `--endpoints=${endpoints}`, `--engine=${engine}`, '--key=a.snap'];
+  const argv = toArguments({ verb: 'save', endpoints, engine, key: 'a.snap' });
   const status = await runJob(argv, env, { stdout: say, stderr: say });
-  return { status, outcome: parseOutcome(readFileSync(log, 'utf8')), said };
+  return { status, outcome: parseOutcome('save', readFileSync(log, 'utf8')), said };
 }
 
 const engines = ['Embedded', 'Etcd'] as const;
 const urlOf = (engine: string) => (engine === 'Etcd' ? pods.endpoint('e-0').url : embedded.url);
 
 /** As a Job takes it. The first member never answers, and the second one dies in the middle. */
-async function saveInJob(engine: string): Promise<void> {
+async function saveInJob(engine: EngineType): Promise<void> {
   const url = urlOf(engine);
   const [hung, dying] = [await startDyingWay(url, 0), await startDyingWay(url, 4_000_000)];
   const { status, outcome, said } = await save(engine, [hung.url, dying.url, url]);

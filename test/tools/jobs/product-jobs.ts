@@ -1,9 +1,11 @@
 /** Runs the Jobs and the operator's polls for tests with real servers of Vault, Nomad and Consul. */
+
 import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from '@jest/globals';
 import type { ExternalCluster } from '../../../src/api/cluster.ts';
 import type { Product } from '../../../src/api/external.ts';
+import type { JobRequest } from '../../../src/archives/contract/job-requests.ts';
 import type { ArchiveResult, JobFailure } from '../../../src/archives/contract/job-result.ts';
 import { systemClock } from '../../../src/base/clock.ts';
 import type { EndpointTls } from '../../../src/engines/engine.ts';
@@ -14,6 +16,7 @@ import { run } from '../../member/members.ts';
 import { meta } from '../../operator/resources/objects.ts';
 import { newFolder } from '../../setup/folder.ts';
 import { until } from '../../setup/until.ts';
+import { toArguments } from './job-arguments.ts';
 
 export const folder = newFolder();
 export const store = join(folder, 'store');
@@ -27,9 +30,9 @@ export function secret(files: Record<string, string | Buffer>): string {
   return path;
 }
 
-export async function job(args: readonly string[], env: NodeJS.ProcessEnv = {}): Promise<ArchiveResult & JobFailure> {
+export async function job(request: JobRequest, env: NodeJS.ProcessEnv = {}): Promise<ArchiveResult & JobFailure> {
   const message = join(folder, `message-${count++}`);
-  const { stderr } = await run(['job', ...args], {
+  const { stderr } = await run(['job', ...toArguments(request)], {
     RAFTSMAN_STORE: JSON.stringify({ volume: { claimName: 'claim' } }),
     RAFTSMAN_STORE_MOUNT: store,
     RAFTSMAN_TERMINATION_LOG: message,
@@ -45,14 +48,14 @@ interface At {
   readonly url: string;
   readonly token?: string;
 }
-export const at = ({ product, url, token }: At) => [
-  `--engine=${product}`,
-  `--endpoints=${url}`,
-  ...(token === undefined ? [] : [`--credentials-dir=${secret({ token: `${token}\r\n` })}`]),
-];
+export const at = ({ product, url, token }: At) => ({
+  engine: product,
+  endpoints: [url],
+  credentialsDirs: token === undefined ? undefined : [secret({ token: `${token}\r\n` })],
+});
 export const newKey = () => `ns/c/n${count++}-0badcafe.snap`;
 export const save = (server: At, key = newKey(), env?: NodeJS.ProcessEnv) =>
-  job(['save', `--key=${key}`, ...at(server)], env);
+  job({ verb: 'save', key, ...at(server) }, env);
 
 export async function status(
   product: Product,

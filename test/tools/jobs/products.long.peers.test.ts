@@ -31,8 +31,8 @@ afterAll(async () => {
 });
 
 const isSnapshot = ({ path, status }: Passed) => path.endsWith('/snapshot') && status === 200;
-const tryArchive = (product: Product, key: string, ...more: string[]) =>
-  job(['try', `--key=${key}`, `--engine=${product}`, `--program=${join(programs, product.toLowerCase())}`, ...more]);
+const tryArchive = (product: Product, key: string, more = {}) =>
+  job({ verb: 'try', key, engine: product, program: join(programs, product.toLowerCase()), ...more });
 
 /** The policies of the manual's table. */
 const least: Record<Product, string> = {
@@ -69,11 +69,11 @@ describe.each(products)('%s', (product) => {
     expect(saved.kinds!.reduce((sum, { bytes }) => sum + bytes, 0)).toBeGreaterThan(saved.stateBytes! - 20);
     expect(JSON.stringify(saved)).not.toContain('item-');
     const { key, checksum, kinds, engineVersion, clusterId } = saved;
-    const read = await job(['verify', `--key=${key}`, `--engine=${product}`, `--checksum=${checksum}`]);
+    const read = await job({ verb: 'verify', key, engine: product, checksum });
     expect([read.kinds, read.engineVersion, read.clusterId]).toEqual([kinds, engineVersion, clusterId]);
 
     const prefix = product === 'Vault' ? 'sys/policy/policy-' : 'shop/item-1';
-    const { comparison } = await tryArchive(product, key, `--count=${JSON.stringify([{ prefix }, { key: 'none' }])}`);
+    const { comparison } = await tryArchive(product, key, { count: [{ prefix }, { key: 'none' }] });
     expect(comparison).toMatchObject({ missing: 0, counts: [product === 'Vault' ? 1 : 11, 0] });
     expect(comparison!.entries).toBeGreaterThan(20);
     const facts = JSON.parse(readFileSync(join(store, key.replace(/snap$/, 'json')), 'utf8'));
@@ -91,11 +91,11 @@ describe.each(products)('%s', (product) => {
     await server.put('item-0', 'wrong');
     await server.put('later', 'wrong');
     await server.delete('item-1');
-    const look = await job(['compare', `--key=${key}`, ...at(server)], env);
+    const look = await job({ verb: 'compare', key, ...at(server) }, env);
     expect(look.comparison).toMatchObject({ missing: 2, newer: 2, isOfAnother: false, needsForce: false });
     const before = await save(server, newKey(), env);
-    expect(await job(['send', `--key=${key}`, ...at(server)], env)).toMatchObject({ key });
-    const after = await job(['compare', `--key=${key}`, `--before=${before.key}`, ...at(server)], env);
+    expect(await job({ verb: 'send', key, ...at(server) }, env)).toMatchObject({ key });
+    const after = await job({ verb: 'compare', key, before: before.key, ...at(server) }, env);
     expect(after.comparison).toMatchObject({ isApplied: true, missing: 0, newer: 0, behind: [] });
     expect(await server.all()).toEqual(then);
   });
@@ -131,7 +131,7 @@ describe.each(products)('%s', (product) => {
     });
     const { key, checksum } = await save({ ...server, url: front.url });
     expect(cuts).toBe(-1);
-    expect(await job(['verify', `--key=${key}`, `--engine=${product}`])).toMatchObject({ checksum });
+    expect(await job({ verb: 'verify', key, engine: product })).toMatchObject({ checksum });
   });
 
   test('another product at the address is named, and gets no token', async () => {
@@ -146,7 +146,7 @@ describe.each(products)('%s', (product) => {
   test('the archive of another product is not sent', async () => {
     const other = servers[products[(products.indexOf(product) + 1) % 3]!];
     const { key } = await save(other);
-    expect((await job(['send', `--key=${key}`, ...at(servers[product])])).error).toMatchObject({
+    expect((await job({ verb: 'send', key, ...at(servers[product]) })).error).toMatchObject({
       code: 'ARCHIVE_NOT_SENT',
       message: expect.stringContaining(`it holds the state of ${other.product}`),
     });
@@ -208,13 +208,13 @@ describe('Vault', () => {
       },
     });
     const by = (files: Record<string, string>) =>
-      job([
-        'save',
-        `--key=${newKey()}`,
+      job({
+        verb: 'save',
+        key: newKey(),
         ...at({ product: 'Vault', url: front.url }),
-        '--login-path=robots/',
-        `--credentials-dir=${secret(files)}`,
-      ]);
+        loginPath: 'robots/',
+        credentialsDirs: [secret(files)],
+      });
     expect(await by({ role_id, secret_id })).toMatchObject({ engine: 'Vault' });
     expect(issued).toHaveLength(2);
     await expect(vault.ask('GET', 'auth/token/lookup-self', undefined, issued[1])).rejects.toThrow('403');
@@ -244,7 +244,7 @@ describe('Vault', () => {
     const { key } = await save(servers.Vault);
     const [program, log] = [join(folder, 'logging-vault'), join(folder, 'vault.log')];
     writeFileSync(program, `#!/bin/sh\nexec '${join(programs, 'vault')}' "$@" 2>'${log}'\n`, { mode: 0o755 });
-    const { comparison } = await job(['try', `--key=${key}`, '--engine=Vault', `--program=${program}`]);
+    const { comparison } = await job({ verb: 'try', key, engine: 'Vault', program });
     expect(comparison).toMatchObject({ missing: 0 });
     expect(readFileSync(log, 'utf8')).toContain('stopping raft active node');
     expect(readFileSync(log, 'utf8')).not.toContain('starting autopilot');
@@ -261,7 +261,7 @@ describe('Vault', () => {
     writeFileSync(original, withoutSealed(readFileSync(original)));
     const then = await servers.Vault.all();
     await servers.Vault.put('later', 'wrong');
-    await job(['send', `--key=${key}`, ...at(servers.Vault)]);
+    await job({ verb: 'send', key, ...at(servers.Vault) });
     await until('the data', async () => expect(await servers.Vault.all()).toEqual(then) ?? true);
   });
 });
@@ -273,7 +273,7 @@ describe('beside each other', () => {
     const { key } = await save(server);
     await server.put('later', 'stays');
     const before = await save(server);
-    const { comparison } = await job(['compare', `--key=${key}`, `--before=${before.key}`, ...at(server)]);
+    const { comparison } = await job({ verb: 'compare', key, before: before.key, ...at(server) });
     expect(comparison).toMatchObject({ isApplied: false, newer: 1 });
   });
 
@@ -368,7 +368,7 @@ describe('beside each other', () => {
     const printed = servers.Vault.keys.map(
       (one, n) => `Unseal Key ${n + 1}: ${Buffer.from(one, 'hex').toString('base64')}\r\n`,
     );
-    const keys = (text: string) => `--unseal-dir=${secret({ 'unseal-keys': text })}`;
+    const keys = (text: string) => ({ unsealDir: secret({ 'unseal-keys': text }) });
     expect((await tryArchive('Vault', key, keys(printed.join('')))).comparison).toMatchObject({
       missing: 0,
       isUnsealed: true,
@@ -398,7 +398,7 @@ describe('beside each other', () => {
     const block = `seal "transit" {\n${Object.entries(transit)
       .map(([name, value]) => `${name} = "${value}"\n`)
       .join('')}}`;
-    const { comparison } = await tryArchive('Vault', key, `--unseal-dir=${secret({ 'seal.hcl': block })}`);
+    const { comparison } = await tryArchive('Vault', key, { unsealDir: secret({ 'seal.hcl': block }) });
     expect(comparison).toMatchObject({ missing: 0, isUnsealed: true });
     expect(readdirSync(folder)).not.toContain('audit.log');
   });
@@ -412,29 +412,29 @@ describe('beside each other', () => {
     await old.stop();
     await using vault = await RealServer.begun('Vault');
     await vault.put('new', 'one');
-    const look = await job(['compare', `--key=${key}`, ...at(vault)]);
+    const look = await job({ verb: 'compare', key, ...at(vault) });
     expect(look).toMatchObject({
       seal: { type: 'shamir', shares: 3, threshold: 2 },
       comparison: { isOfAnother: true, hasOtherKeys: true, needsForce: true },
     });
     const reader = await vault.tokenWith(least.Vault);
-    const weak = await job(['compare', `--key=${key}`, ...at({ ...vault, token: reader })]);
+    const weak = await job({ verb: 'compare', key, ...at({ ...vault, token: reader }) });
     expect(weak.comparison?.lack).toContain('sys/storage/raft/snapshot-force');
     const before = await save(vault);
-    expect((await job(['send', `--key=${key}`, ...at(vault)])).error.message).toContain('different set of unseal keys');
-    await job(['send', `--key=${key}`, '--force', ...at(vault)]);
+    expect((await job({ verb: 'send', key, ...at(vault) })).error.message).toContain('different set of unseal keys');
+    await job({ verb: 'send', key, force: true, ...at(vault) });
     await until('the seal', async () => (await vault.ask('GET', 'sys/seal-status')).sealed);
-    const both = `--credentials-dir=${secret({ token: vault.token })},${secret({ token: old.token })}`;
+    const both = { credentialsDirs: [secret({ token: vault.token }), secret({ token: old.token })] };
     vault.token = old.token;
     await vault.unseal(old.keys);
     expect(await until('the data', () => vault.all())).toEqual(written);
-    const after = await job([
-      'compare',
-      `--key=${key}`,
-      `--before=${before.key}`,
+    const after = await job({
+      verb: 'compare',
+      key,
+      before: before.key,
       ...at({ ...vault, token: undefined }),
-      both,
-    ]);
+      ...both,
+    });
     expect(after.comparison).toMatchObject({ isApplied: true, missing: 0 });
   });
 
@@ -442,7 +442,7 @@ describe('beside each other', () => {
     const { key } = await save(servers.Vault);
     await using copy = await RealServer.begun('Vault');
     const [self] = (await copy.ask('GET', 'sys/storage/raft/configuration')).data.config.servers;
-    await job(['send', `--key=${key}`, '--force', ...at(copy)]);
+    await job({ verb: 'send', key, force: true, ...at(copy) });
     await until('the seal', async () => (await copy.ask('GET', 'sys/seal-status')).sealed);
     // Until its own cluster has a leader, a server turns to the one that the archive names. A missing voter makes that
     // time last.

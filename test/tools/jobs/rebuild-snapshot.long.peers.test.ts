@@ -1,4 +1,4 @@
-/** `job verify --rebuild`, with snapshots of real members and the changes that a follower has archived. */
+/** `job verify` with `rebuild`, with snapshots of real members and the changes that a follower has archived. */
 import { describe, expect, test } from '@jest/globals';
 import { toArchivesPrefix } from '../../../src/archives/changes/change-keys.ts';
 import { type ChangeEntry, readChanges, writeChanges } from '../../../src/archives/changes/change-object.ts';
@@ -28,17 +28,11 @@ describe.each(engines)('%s', (engine) => {
     let count = 0;
     const save = async () => {
       const key = `${toArchivesPrefix(place.cluster.prefix)}s-0000000${++count}.snap`;
-      const { outcome } = await job('save', `--key=${key}`, `--engine=${engine}`, `--endpoints=${member.endpoints}`);
+      const { outcome } = await job({ verb: 'save', key, engine, endpoints: member.endpoints });
       return outcome as ArchiveResult;
     };
     const rebuild = async ({ key, checksum }: ArchiveResult) => {
-      const { status, outcome } = await job(
-        'verify',
-        `--key=${key}`,
-        `--checksum=${checksum}`,
-        `--engine=${engine}`,
-        '--rebuild',
-      );
+      const { status, outcome } = await job({ verb: 'verify', key, checksum, engine, rebuild: true });
       expect([status, outcome]).toMatchObject([0, { key }]);
       return (outcome as ArchiveResult).rebuilt;
     };

@@ -1,6 +1,8 @@
 /** Tests what happens if the access keys of a store are replaced while an archive is written or read. */
+
 import { ListMultipartUploadsCommand, S3Client } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import type { JobRequest } from '../../../src/archives/contract/job-requests.ts';
 import { S3Store } from '../../../src/archives/stores/s3/s3.ts';
 import type { S3Credentials } from '../../../src/archives/stores/store.ts';
 import { type MoodyFront, startMoodyFront } from '../../archives/stores/moody-front.ts';
@@ -39,11 +41,12 @@ test.each(['save', 'verify'])(
   async (verb) => {
     const { bucket, endpoint, credentials } = server;
     const key = `ns/c/${verb}.snap`;
-    const argv = verb === 'save' ? ['save', `--endpoints=${member.url}`, `--key=${key}`] : ['verify', `--key=${key}`];
+    const request: JobRequest =
+      verb === 'save' ? { verb: 'save', endpoints: [member.url], key } : { verb: 'verify', key };
     await server.know(before);
     front.be(() => undefined);
     if (verb === 'verify')
-      expect((await podWith(before)('save', `--endpoints=${member.url}`, `--key=${key}`)).status).toBe(0);
+      expect((await podWith(before)({ verb: 'save', endpoints: [member.url], key })).status).toBe(0);
 
     // The keys are replaced after the first request for the archive's bytes, which is still answered.
     let moved = 0;
@@ -59,12 +62,12 @@ test.each(['save', 'verify'])(
             .write(body.subarray(0, 1_000_000), () => answer.destroy());
       };
     });
-    expect(await podWith(before)(...argv)).toMatchObject({
+    expect(await podWith(before)(request)).toMatchObject({
       status: 1,
       outcome: { error: { code: 'STORE_ACCESS_DENIED', permanent: false, message: expect.stringMatching(/Secret/) } },
     });
     front.be(() => undefined);
-    expect(await podWith(after)(...argv)).toMatchObject({ status: 0, outcome: { keys: 24, revision: 25 } });
+    expect(await podWith(after)(request)).toMatchObject({ status: 0, outcome: { keys: 24, revision: 25 } });
 
     const direct = new S3Client({ endpoint, region: 'us-east-1', forcePathStyle: true, credentials });
     const { Uploads = [] } = await direct.send(new ListMultipartUploadsCommand({ Bucket: bucket }));

@@ -9,6 +9,7 @@ import { type CuttingProxy, startCuttingProxy } from '../../archives/stores/cutt
 import { type S3Server, startS3 } from '../../archives/stores/s3/versitygw.ts';
 import { type Single, startSingle } from '../../etcd/single.ts';
 import { newFolder } from '../../setup/folder.ts';
+import type { Asked } from './job-arguments.ts';
 import { startRefusingFront } from './refusing-front.ts';
 import { fill, jobsOf, type StoreJob } from './store-jobs.ts';
 
@@ -35,38 +36,38 @@ afterAll(async () => {
   await member?.close();
 });
 
-const job: StoreJob = (...argv) => jobAt(proxy.endpoint, ...argv);
+const job: StoreJob = (...asked) => jobAt(proxy.endpoint, ...asked);
 
-function jobAt(endpoint: string, ...argv: string[]) {
+function jobAt(endpoint: string, ...asked: Asked) {
   const { bucket, credentials } = server;
   const environment = {
     AWS_ACCESS_KEY_ID: credentials.accessKeyId,
     AWS_SECRET_ACCESS_KEY: credentials.secretAccessKey,
   };
-  return jobsOf({ s3: { bucket, endpoint, forcePathStyle: true } }, environment, folder)(...argv);
+  return jobsOf({ s3: { bucket, endpoint, forcePathStyle: true } }, environment, folder)(...asked);
 }
 
 test('save, verify, fetch and delete work with a bucket as with a volume', async () => {
-  const saved = await job('save', `--endpoints=${member.url}`, '--cluster=demo', '--key=ns/demo/a.tar.gz');
+  const saved = await job({ verb: 'save', endpoints: [member.url], cluster: 'demo', key: 'ns/demo/a.tar.gz' });
   expect(saved).toMatchObject({ status: 0, outcome: { keys: 24, revision: 25 } });
-  expect(await job('verify', '--key=ns/demo/a.tar.gz')).toEqual(saved);
+  expect(await job({ verb: 'verify', key: 'ns/demo/a.tar.gz' })).toEqual(saved);
   expect(await job('fetch', '--key=ns/demo/a.tar.gz', `--output=${folder}/a.tar.gz`)).toEqual(saved);
-  expect((await job('delete', '--key=ns/demo/a.tar.gz')).status).toBe(0);
+  expect((await job({ verb: 'delete', key: 'ns/demo/a.tar.gz' })).status).toBe(0);
   expect(await direct.head('ns/demo/a.tar.gz')).toBeUndefined();
 });
 
 test('if a store fails midway, the job fails but can be retried, and no half archive remains', async () => {
   proxy.cutAfter(12_000_000);
-  expect(await job('save', `--endpoints=${member.url}`, '--key=cut')).toMatchObject({
+  expect(await job({ verb: 'save', endpoints: [member.url], key: 'cut' })).toMatchObject({
     status: 1,
     outcome: { error: { code: 'STORE_UNREACHABLE', permanent: false } },
   });
   expect(await direct.head('cut')).toBeUndefined();
   proxy.heal();
-  expect((await job('save', `--endpoints=${member.url}`, '--key=cut')).status).toBe(0);
-  for (const verb of [['verify'], ['fetch', `--output=${folder}/cut.tar.gz`]]) {
+  expect((await job({ verb: 'save', endpoints: [member.url], key: 'cut' })).status).toBe(0);
+  for (const request of [{ verb: 'verify' }, { verb: 'fetch', output: `${folder}/cut.tar.gz` }] as const) {
     proxy.cutAfter(12_000_000);
-    expect(await job(...verb, '--key=cut')).toMatchObject({
+    expect(await job({ ...request, key: 'cut' })).toMatchObject({
       status: 1,
       outcome: { error: { code: 'STORE_UNREACHABLE', permanent: false } },
     });
@@ -79,11 +80,11 @@ test('credentials that may write but not read are enough for snapshots; a store 
   const front = await startRefusingFront(server.port);
   try {
     front.refuse('HEAD');
-    const saved = await jobAt(front.endpoint, 'save', `--endpoints=${member.url}`, '--key=written-only');
+    const saved = await jobAt(front.endpoint, { verb: 'save', endpoints: [member.url], key: 'written-only' });
     expect(saved).toMatchObject({ status: 0, outcome: { keys: 24 } });
     expect((await direct.head('written-only'))?.sizeBytes).toBe((saved.outcome as ArchiveResult).sizeBytes);
     front.refuse('DELETE');
-    expect(await jobAt(front.endpoint, 'delete', '--key=written-only')).toMatchObject({
+    expect(await jobAt(front.endpoint, { verb: 'delete', key: 'written-only' })).toMatchObject({
       status: 3,
       outcome: { error: { code: 'STORE_ACCESS_DENIED', permanent: true } },
     });
@@ -95,7 +96,7 @@ test('credentials that may write but not read are enough for snapshots; a store 
     await refuseOthers(store, { prefix: 'ns/a-', own: 'ns/a-00000001.snap', signal, log });
     expect(log.warn).toHaveBeenCalledWith(expect.stringContaining('may not list the store'), expect.anything());
     store.close();
-    expect(await jobAt(front.endpoint, 'find', '--prefix=ns/a-')).toMatchObject({
+    expect(await jobAt(front.endpoint, { verb: 'find', prefix: 'ns/a-' })).toMatchObject({
       outcome: { error: { code: 'STORE_ACCESS_DENIED' } },
     });
   } finally {
@@ -109,7 +110,7 @@ test('if two Kubernetes clusters write to one prefix, neither changes archives o
   const facts = (key: string) => key.replace('snap', 'json');
   const put = (key: string, text: string) => direct.put(key, stream(Buffer.from(text)));
   for (const key of [strange, facts(strange)]) await put(key, 'a stranger’s');
-  const save = (key: string) => job('save', `--endpoints=${member.url}`, '--cluster=demo', `--key=${key}`, '--once');
+  const save = (key: string) => job({ verb: 'save', endpoints: [member.url], cluster: 'demo', key, once: true });
   const others = async () => {
     const found: string[] = [];
     for await (const { key, etag } of direct.list('shared/'))
@@ -121,19 +122,22 @@ test('if two Kubernetes clusters write to one prefix, neither changes archives o
   expect(before).toHaveLength(4);
   const saved = await save(mine);
   expect(saved).toMatchObject({ status: 0, outcome: { key: mine } });
-  expect(await job('verify', `--key=${mine}`, '--note=Checksum')).toMatchObject({ status: 0 });
-  expect(await job('check', '--prefix=shared/')).toMatchObject({ status: 0, outcome: { contents: { count: 3 } } });
-  const newest = await job('find', '--newest', '--prefix=shared/demo/', '--proven');
+  expect(await job({ verb: 'verify', key: mine, note: 'Checksum' })).toMatchObject({ status: 0 });
+  expect(await job({ verb: 'check', prefix: 'shared/' })).toMatchObject({
+    status: 0,
+    outcome: { contents: { count: 3 } },
+  });
+  const newest = await job({ verb: 'find', newest: { proven: true }, prefix: 'shared/demo/' });
   expect(newest).toMatchObject({ status: 0, outcome: { key: mine } });
   // Users choose this name, and another user may have chosen it before. So it must be free.
-  const named = await job(
-    'save',
-    `--endpoints=${member.url}`,
-    `--key=${mine}`,
-    '--refuse-others=shared/demo/nightly-29921940-',
-  );
+  const named = await job({
+    verb: 'save',
+    endpoints: [member.url],
+    key: mine,
+    refuseOthers: 'shared/demo/nightly-29921940-',
+  });
   expect(named).toMatchObject({ status: 3, outcome: { error: { code: 'JOB_TAKEN_BEFORE' } } });
-  expect((await job('delete', `--key=${mine}`)).status).toBe(0);
+  expect((await job({ verb: 'delete', key: mine })).status).toBe(0);
   expect(await others()).toEqual(before);
   expect(await direct.head(mine)).toBeUndefined();
 });

@@ -59,10 +59,10 @@ async function bucketOf({ endpoint, credentials }: S3Server, bucket: string, loc
 /** The life of an archive, except that it is not deleted. */
 async function live(job: StoreJob) {
   const nothing = { count: 0, bytes: 0, changesBytes: 0, pages: 0 };
-  expect(await job('check', '--prefix=ns/')).toEqual({ status: 0, outcome: { key: '', contents: nothing } });
-  const saved = await job('save', `--endpoints=${member.url}`, '--cluster=demo', `--key=${key}`);
+  expect(await job({ verb: 'check', prefix: 'ns/' })).toEqual({ status: 0, outcome: { contents: nothing } });
+  const saved = await job({ verb: 'save', endpoints: [member.url], cluster: 'demo', key });
   expect(saved).toMatchObject({ status: 0, outcome: { keys: 10, revision: 11 } });
-  expect(await job('verify', `--key=${key}`)).toEqual(saved);
+  expect(await job({ verb: 'verify', key })).toEqual(saved);
   expect(await job('fetch', `--key=${key}`, `--output=${folder}/a.snap`)).toEqual(saved);
   return saved;
 }
@@ -75,8 +75,8 @@ test.each([false, true])(
     const VersioningConfiguration = { Status: 'Enabled' } as const;
     if (!locked) await client.send(new PutBucketVersioningCommand({ Bucket: bucket, VersioningConfiguration }));
     const saved = await live(job);
-    expect((await job('delete', `--key=${key}`)).status).toBe(0);
-    expect(await job('verify', `--key=${key}`)).toMatchObject({ outcome: { error: { code: 'STORE_KEY_MISSING' } } });
+    expect((await job({ verb: 'delete', key })).status).toBe(0);
+    expect(await job({ verb: 'verify', key })).toMatchObject({ outcome: { error: { code: 'STORE_KEY_MISSING' } } });
     const { Versions = [], DeleteMarkers = [] } = await client.send(new ListObjectVersionsCommand({ Bucket: bucket }));
     expect(Versions).toMatchObject([{ Key: key, IsLatest: false }]);
     expect(DeleteMarkers).toMatchObject([{ Key: key, IsLatest: true }]);
@@ -84,7 +84,7 @@ test.each([false, true])(
       client.send(new DeleteObjectCommand({ Bucket: bucket, Key: key, VersionId }));
     if (locked) await expect(remove(Versions[0]?.VersionId)).rejects.toThrow('protected by object lock');
     await remove(DeleteMarkers[0]?.VersionId);
-    expect(await job('verify', `--key=${key}`)).toEqual(saved);
+    expect(await job({ verb: 'verify', key })).toEqual(saved);
   },
 );
 
@@ -92,7 +92,7 @@ test('if a lock refuses a deletion, the error says until when, and the archive s
   const { client, job } = await bucketOf(refusing, 'held', true);
   const saved = await live(job);
   const refusal = async () => {
-    const { status, outcome } = await job('delete', `--key=${key}`);
+    const { status, outcome } = await job({ verb: 'delete', key });
     expect({ status, outcome }).toMatchObject({
       status: 3,
       outcome: { error: { code: 'STORE_ACCESS_DENIED', permanent: true } },
@@ -105,13 +105,13 @@ test('if a lock refuses a deletion, the error says until when, and the archive s
   const Retention = { Mode: 'COMPLIANCE', RetainUntilDate: until } as const;
   await client.send(new PutObjectRetentionCommand({ Bucket: 'held', Key: key, Retention }));
   expect(await refusal()).toBe(until.getTime());
-  expect(await job('verify', `--key=${key}`)).toEqual(saved);
+  expect(await job({ verb: 'verify', key })).toEqual(saved);
 });
 
 test('no holder of the access keys can delete a locked archive or shorten its lock', async () => {
   const { client, job } = await bucketOf(refusing, 'promised', true);
   const begun = Date.now();
-  const { status, outcome } = await job('save', `--endpoints=${member.url}`, `--key=${key}`, '--lock-days=40');
+  const { status, outcome } = await job({ verb: 'save', endpoints: [member.url], key, lockDays: 40 });
   expect(status).toBe(0);
   const until = new Date((outcome as ArchiveResult).lockedUntil!);
   expect(until.getTime() - begun).toBeGreaterThanOrEqual(40 * dayMs);
@@ -123,13 +123,12 @@ test('no holder of the access keys can delete a locked archive or shorten its lo
   const shorten = new PutObjectRetentionCommand({ ...object, Retention: earlier, BypassGovernanceRetention: true });
   await expect(client.send(shorten)).rejects.toThrow();
   await expect(client.send(new DeleteObjectCommand({ ...object, BypassGovernanceRetention: true }))).rejects.toThrow();
-  expect((await job('verify', `--key=${key}`)).status).toBe(0);
+  expect((await job({ verb: 'verify', key })).status).toBe(0);
 });
 
 test('a bucket without Object Lock refuses an archive that must be locked, and the message says what to turn on', async () => {
   const { client, job } = await bucketOf(refusing, 'open', false);
-  const flags = [`--endpoints=${member.url}`, `--key=${key}`, '--lock-days=1'];
-  const { status, outcome } = await job('save', ...flags);
+  const { status, outcome } = await job({ verb: 'save', endpoints: [member.url], key, lockDays: 1 });
   expect({ status, outcome }).toMatchObject({
     status: 3,
     outcome: {

@@ -72,6 +72,13 @@ test("an API server that is ahead does not lengthen an archive's lock", async ()
   const { signal } = stop;
   await followServerTime(await startServer(() => true), log, signal);
   const env = { RAFTSMAN_STORE: '{"volume":{"claimName":"a"}}', RAFTSMAN_STORE_MOUNT: newFolder() };
-  const job = { given: { 'lock-days': '1' }, env, open: openStore, tracker: new Tracker(), signal, log };
+  const job = {
+    request: { verb: 'copy', from: 'a', key: 'b', lockDays: 1 } as const,
+    env,
+    open: openStore,
+    tracker: new Tracker(),
+    signal,
+    log,
+  };
   expect(await withStore(job, async ({ lockUntil }) => daysUntil(lockUntil!.getTime()))).toBe(1);
 });

@@ -7,11 +7,11 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { isFailure, parseOutcome } from '../../../src/archives/contract/job-result.ts';
 import { runJob } from '../../../src/tools/jobs/job-command.ts';
 import { archiveOf, metaText, type Piece, sampleMeta, sumsText } from '../../archives/format/samples.ts';
 import { newFolder } from '../../setup/folder.ts';
 import { mountDisk } from '../../setup/mounts.ts';
+import { parseOutcome } from './job-arguments.ts';
 
 const folder = newFolder();
 const disk = join(folder, 'disk');
@@ -37,8 +37,8 @@ async function fetched(pieces: [Piece, Piece]) {
     stdout: () => {},
     stderr: () => {},
   });
-  const outcome = parseOutcome(readFileSync(log, 'utf8'))!;
-  return { error: isFailure(outcome) ? outcome.error : undefined, left: readdirSync(disk) };
+  const outcome = parseOutcome('fetch', readFileSync(log, 'utf8'))!;
+  return { error: 'error' in outcome ? outcome.error : undefined, left: readdirSync(disk) };
 }
 
 const metaOf = (size: number): Piece => {

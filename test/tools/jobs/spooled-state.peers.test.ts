@@ -3,7 +3,8 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import * as fc from 'fast-check';
 import { versions } from '../../../hack/kubernetes/parts.ts';
-import { type ArchiveResult, parseOutcome } from '../../../src/archives/contract/job-result.ts';
+import type { JobRequest } from '../../../src/archives/contract/job-requests.ts';
+import type { ArchiveResult } from '../../../src/archives/contract/job-result.ts';
 import type { TakenFacts } from '../../../src/archives/format/types.ts';
 import { writeArchive } from '../../../src/archives/format/write.ts';
 import { readStateFacts } from '../../../src/archives/state/etcd/users-and-alarms.ts';
@@ -17,6 +18,7 @@ import { SecuredEtcd } from '../../engines/etcd/secured.ts';
 import { patientClient } from '../../etcd/client.ts';
 import { newFolder } from '../../setup/folder.ts';
 import { until } from '../../setup/until.ts';
+import { parseOutcome, toArguments } from './job-arguments.ts';
 
 let etcd: SecuredEtcd;
 let folder: string;
@@ -34,7 +36,7 @@ afterAll(async () => {
   await etcd?.close();
 });
 
-async function job(...argv: string[]) {
+async function job(request: JobRequest<'save' | 'verify'>) {
   const log = join(folder, 'termination.json');
   const env = {
     RAFTSMAN_STORE: JSON.stringify({ volume: { claimName: 'claim' } }),
@@ -42,8 +44,8 @@ async function job(...argv: string[]) {
     RAFTSMAN_TERMINATION_LOG: log,
     RAFTSMAN_PROGRESS_PORT: '0',
   };
-  const status = await runJob([...argv, '--engine=Etcd'], env, { stdout: () => {}, stderr: () => {} });
-  return { status, outcome: parseOutcome(readFileSync(log, 'utf8')) };
+  const status = await runJob(toArguments({ ...request, engine: 'Etcd' }), env, { stdout: () => {}, stderr: () => {} });
+  return { status, outcome: parseOutcome(request.verb, readFileSync(log, 'utf8')) };
 }
 
 async function save(key: string) {
@@ -56,7 +58,7 @@ async function save(key: string) {
     ['tls.key', tls!.key],
   ] as const)
     writeFileSync(join(certificates, name), bytes!);
-  const saved = await job('save', `--endpoints=${url}`, `--tls-dir=${certificates}`, `--key=${key}`);
+  const saved = await job({ verb: 'save', endpoints: [url], tlsDirs: [certificates], key });
   expect(saved.status).toBe(0);
   return saved.outcome as ArchiveResult;
 }
@@ -102,11 +104,11 @@ test('a result has the users, the alarms and the version from the state of an et
     alarms: [{ type: 'NoSpace', memberId }],
     storageVersion: '3.6.0',
   });
-  expect(await job('verify', '--key=after.snap')).toEqual({ status: 0, outcome: after });
+  expect(await job({ verb: 'verify', key: 'after.snap' })).toEqual({ status: 0, outcome: after });
 
   writeFileSync(join(folder, 'old.snap'), await asBefore(readFileSync(join(folder, 'after.snap'))));
   const { dbSizeInUse: _, ...told } = after;
-  expect(await job('verify', '--key=old.snap')).toEqual({
+  expect(await job({ verb: 'verify', key: 'old.snap' })).toEqual({
     status: 0,
     outcome: { ...told, key: 'old.snap', sizeBytes: expect.any(Number), checksum: expect.any(String) },
   });

@@ -1,14 +1,14 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type JobOutcome, parseOutcome } from '../../../src/archives/contract/job-result.ts';
 import type { Environment, StoreSpec } from '../../../src/archives/stores/store.ts';
 import { runJob } from '../../../src/tools/jobs/job-command.ts';
 import { sampleState } from '../../archives/format/samples.ts';
 import { patientClient } from '../../etcd/client.ts';
 import type { Single } from '../../etcd/single.ts';
+import { type Asked, type JobOutcome, parseOutcome, toArguments } from './job-arguments.ts';
 
 export type StoreJob = (
-  ...argv: string[]
+  ...asked: Asked
 ) => Promise<{ readonly status: number; readonly outcome: JobOutcome | undefined }>;
 
 /** Runs the Jobs of a store in this process. Their termination messages are written to `folder`. */
@@ -22,9 +22,10 @@ export function jobsOf(spec: StoreSpec, credentials: Environment, folder: string
     RAFTSMAN_TERMINATION_LOG: log,
     RAFTSMAN_PROGRESS_PORT: '0',
   };
-  return async (...argv) => {
+  return async (...asked) => {
+    const argv = toArguments(...asked);
     const status = await runJob(argv, env, { stdout: () => {}, stderr: () => {} });
-    return { status, outcome: parseOutcome(await readFile(log, 'utf8')) };
+    return { status, outcome: parseOutcome(argv[0], await readFile(log, 'utf8')) };
   };
 }
 

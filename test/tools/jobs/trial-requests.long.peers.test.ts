@@ -42,18 +42,19 @@ test.each(bucketKinds)('%s: a check with a trial makes every kind of request tha
   try {
     const job = jobsOf(bucket.spec, bucket.credentials, newFolder());
     const tried = watchKinds(bucket);
-    const { outcome } = await job('check', '--prefix=ns/', '--trial=1');
+    const { outcome } = await job({ verb: 'check', prefix: 'ns/', trial: '1' });
     expect(outcome).toHaveProperty('trial', { lists: true, ranges: true, writeOnce: expect.any(Boolean) });
     const saved = watchKinds(bucket);
     for (const [name, member] of Object.entries({ small, large })) {
-      const flags = [
-        '--once',
-        `--endpoints=${member!.url}`,
-        `--key=ns/${name}/a-0badcafe.snap`,
-        `--refuse-others=ns/${name}/`,
-      ];
+      const save = {
+        verb: 'save',
+        once: true,
+        endpoints: [member!.url],
+        key: `ns/${name}/a-0badcafe.snap`,
+        refuseOthers: `ns/${name}/`,
+      } as const;
       // The second pod finds the archive of the first.
-      for (const _pod of [1, 2]) expect(await job('save', ...flags)).toMatchObject({ status: 0 });
+      for (const _pod of [1, 2]) expect(await job(save)).toMatchObject({ status: 0 });
     }
     expect(saved.size).toBeGreaterThan(6);
     expect([...saved].filter((one) => !tried.has(one))).toEqual([]);

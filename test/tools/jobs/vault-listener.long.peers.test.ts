@@ -93,17 +93,18 @@ beforeAll(async () => {
 afterAll(() => vault.stop());
 
 const withClient = ({ certificate, key }: typeof client) => ({ 'tls.crt': certificate, 'tls.key': key });
-const through = (url: string, more: Record<string, string> = {}) => [
-  '--engine=Vault',
-  `--endpoints=${url}`,
-  `--credentials-dir=${secret({ token: vault.token, 'ca.crt': root.certificate, ...more })}`,
-];
+const through = (url: string, more: Record<string, string> = {}) =>
+  ({
+    engine: 'Vault',
+    endpoints: [url],
+    credentialsDirs: [secret({ token: vault.token, 'ca.crt': root.certificate, ...more })],
+  }) as const;
 const saveAt = (url: string, more?: Record<string, string>) =>
-  job(['save', `--key=${newKey()}`, ...through(url, more)]);
+  job({ verb: 'save', key: newKey(), ...through(url, more) });
 
 async function expectRestore(url: string, key: string, more?: Record<string, string>): Promise<void> {
   await vault.put('item', 'wrong');
-  expect(await job(['send', `--key=${key}`, ...through(url, more)])).toMatchObject({ key });
+  expect(await job({ verb: 'send', key, ...through(url, more) })).toMatchObject({ key });
   await until('the data', async () => (await vault.all())['item'] === 'secret-value');
 }
 
@@ -196,7 +197,7 @@ test('a slow restore names http_read_timeout and changes nothing, and a slow sna
   const large = await save(vault);
   await vault.put('item', 'newer');
   for (const { key } of [small, large])
-    expect((await job(['send', `--key=${key}`, ...through(upload.url)])).error.message).toContain(
+    expect((await job({ verb: 'send', key, ...through(upload.url) })).error.message).toContain(
       'Raise http_read_timeout',
     );
   expect((await vault.ask('GET', 'shop/item')).data.value).toBe('newer');
@@ -215,9 +216,7 @@ test('a namespace without snapshots, and a limit on the size of a restore, are n
         : undefined,
   });
   expect((await saveAt(front.url)).error.message).toContain('use a listener without chroot_namespace');
-  expect((await job(['send', `--key=${key}`, ...through(front.url)])).error.message).toContain(
-    'Raise max_request_size',
-  );
+  expect((await job({ verb: 'send', key, ...through(front.url) })).error.message).toContain('Raise max_request_size');
   const env = { VAULT_ADDR: front.url, VAULT_TOKEN: vault.token, VAULT_NAMESPACE: 'team' };
   const { stderr } = await run(['archive', 'save', '--engine=Vault', join(folder, 'none.snap')], env);
   expect(stderr).toContain('Only the root namespace has snapshots: unset VAULT_NAMESPACE');

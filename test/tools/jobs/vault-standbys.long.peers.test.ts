@@ -40,7 +40,7 @@ describe('OpenBao', () => {
     const then = await active.all();
     const { key } = await save(active);
     await active.put('item-0', 'wrong');
-    expect(await job(['send', `--key=${key}`, ...at(through(url))])).toMatchObject({ key });
+    expect(await job({ verb: 'send', key, ...at(through(url)) })).toMatchObject({ key });
     expect((await old.ask('GET', 'sys/seal-status')).sealed).toBe(false);
     await until('the data', async () => expect(await active.all()).toEqual(then) ?? true);
   }
@@ -65,7 +65,7 @@ describe('OpenBao', () => {
     using standby = await startStandby({ leaderUrl: nowhere });
     expect(await countSecrets(standby.url)).toMatch(/is a standby, .* Service NAME-active/);
     const { key } = await save(active);
-    expect((await job(['send', `--key=${key}`, ...at(through(standby.url))])).error.code).toBe('ARCHIVE_NOT_SENT');
+    expect((await job({ verb: 'send', key, ...at(through(standby.url)) })).error.code).toBe('ARCHIVE_NOT_SENT');
     expect(transfers(standby)).toEqual([]);
   });
 

@@ -1,8 +1,11 @@
 /** What holds for members of every engine when keys are put back. */
+
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect } from '@jest/globals';
-import { type JobFailure, type PutBackResult, parseOutcome } from '../../../src/archives/contract/job-result.ts';
+import type { EngineType } from '../../../src/api/engine.ts';
+import type { JobRequest, RequestOf } from '../../../src/archives/contract/job-requests.ts';
+import type { JobFailure, PutBackResult } from '../../../src/archives/contract/job-result.ts';
 import type { LiveKeys } from '../../../src/engines/live-keys.ts';
 import { openMemberState } from '../../../src/engines/member-state.ts';
 import { methods } from '../../../src/etcd/methods.ts';
@@ -13,6 +16,7 @@ import { planPutBack, writePutBack } from '../../../src/tools/put-back/put-back.
 import type { Members } from '../../engines/lineages.ts';
 import { patientClient } from '../../etcd/client.ts';
 import { newFolder } from '../../setup/folder.ts';
+import { atRevision, beforeDeletion, parseOutcome, toArguments } from '../jobs/job-arguments.ts';
 
 const { signal } = new AbortController();
 const safety = 'ns/c/20260101T000000Z-safety-0123abcd.snap';
@@ -21,6 +25,8 @@ async function withCluster(members: Members, story: (cluster: ReturnType<typeof 
   const cluster = connect(members);
   await story(cluster).finally(() => cluster.client.close());
 }
+
+type More = Partial<RequestOf<'put-back'>>;
 
 function connect(members: Members) {
   const { engine, names } = members;
@@ -36,16 +42,15 @@ function connect(members: Members) {
     RAFTSMAN_PROGRESS_PORT: '0',
     RAFTSMAN_CHECK_AFTER_MS: '0',
   };
-  const job = async (verb: string, ...flags: string[]) => {
+  const job = async (request: Omit<JobRequest<'put-back'>, 'endpoints'> | Omit<JobRequest<'save'>, 'endpoints'>) => {
     const lines: string[] = [];
     const output = { stdout: () => {}, stderr: (line: string) => lines.push(line) };
-    await runJob([verb, `--endpoints=${urls}`, `--engine=${engine.type}`, ...flags], env, output);
+    await runJob(toArguments({ ...request, endpoints: urls, engine: engine.type as EngineType }), env, output);
     const message = await readFile(env.RAFTSMAN_TERMINATION_LOG, 'utf8');
     expect([message, ...lines].join()).not.toContain('secret');
-    return { ...(parseOutcome(message) as PutBackResult & JobFailure), names: parseLoggedNames(lines) };
+    return { ...(parseOutcome(request.verb, message) as PutBackResult & JobFailure), names: parseLoggedNames(lines) };
   };
-  const plan = (keys: object, ...flags: string[]) =>
-    job('put-back', `--selection=${JSON.stringify({ keys })}`, ...flags);
+  const plan = (keys: object, more: More) => job({ verb: 'put-back', selection: { keys }, ...more });
   return {
     endpoints,
     client,
@@ -53,10 +58,10 @@ function connect(members: Members) {
     job,
     plan,
     /** Plans, and returns the Job that writes that plan. */
-    async acknowledge(keys: object, ...flags: string[]) {
-      const { putBack, error } = await plan(keys, ...flags);
+    async acknowledge(keys: object, more: More) {
+      const { putBack, error } = await plan(keys, more);
       expect(error).toBeUndefined();
-      return () => plan(keys, ...flags, `--acknowledge=${putBack.acknowledge}`, `--base=${putBack.base}`);
+      return () => plan(keys, { ...more, acknowledge: { plan: putBack.acknowledge, base: putBack.base } });
     },
     put: async (key: string, value: string, lease?: string) =>
       (await client.put({ key: Buffer.from(key), value: Buffer.from(value), lease })).header!.revision,
@@ -73,11 +78,11 @@ export const putBackWithJobs = (members: Members) =>
   withCluster(members, async ({ endpoints, client, live, job, plan, acknowledge, put, remove, read }) => {
     const { ID: lease } = await client.call(methods.leaseGrant, { ID: '0', TTL: 3600 });
     for (const name of ['same', 'gone', 'raced', 'changed']) await put(`/a/${name}`, `secret ${name}`);
-    const at = `--revision=${await put('/a/leased', 'secret', lease)}`;
+    const at = { moment: atRevision(await put('/a/leased', 'secret', lease)) };
     for (const name of ['gone', 'raced', 'leased']) await remove(`/a/${name}`);
     for (const name of ['changed', 'new']) await put(`/a/${name}`, 'secret, but wrong');
     const wrong = await read('/a/');
-    await job('save', `--key=${safety}`);
+    await job({ verb: 'save', key: safety });
 
     const missing = await plan({ prefix: '/a/' }, at);
     expect(missing.putBack).toMatchObject({ isAtomic: true, comesBack: [{ kind: 'Created', count: 2 }] });
@@ -87,17 +92,21 @@ export const putBackWithJobs = (members: Members) =>
     ]);
     const overwrite = await plan({ prefix: '/a/', mode: 'Overwrite' }, at);
     expect(overwrite.putBack.comesBack.map(({ kind }) => kind)).toEqual(['Created', 'Overwritten']);
-    for (const source of [`--key=${safety}`, '--prefix=ns/c/'])
-      expect(await plan({ names: ['/a/gone'] }, source, '--before-deletion-of=/a/gone')).toMatchObject({
+    for (const source of [{ archive: { key: safety } }, { prefix: 'ns/c/' }])
+      expect(await plan({ names: ['/a/gone'] }, { ...source, moment: beforeDeletion('/a/gone') })).toMatchObject({
         key: safety,
         checksum: expect.stringMatching(/^[0-9a-f]{64}$/),
         putBack: { comesBack: [{ count: 1 }] },
       });
     const refusal = (code: string) => ({ error: { code, permanent: true } });
     expect(await plan({ prefix: '/b/', mode: 'Exact' }, at)).toMatchObject(refusal('PUT_BACK_NOTHING_SELECTED'));
-    for (const keys of [{ prefix: '' }, {}, { prefix: '/a/', mode: 'exact' }])
-      expect(await plan(keys, at)).toMatchObject(refusal('PUT_BACK_SELECTION_INVALID'));
-    const unasked = await plan({ prefix: '/a/' }, at, '--acknowledge=other', `--base=${missing.putBack.base}`);
+    expect(await plan({}, at)).toMatchObject(refusal('PUT_BACK_SELECTION_INVALID'));
+    for (const keys of [{ prefix: '' }, { prefix: '/a/', mode: 'exact' }])
+      expect(await plan(keys, at)).toMatchObject(refusal('JOB_USAGE'));
+    const unasked = await plan(
+      { prefix: '/a/' },
+      { ...at, acknowledge: { plan: 'other', base: missing.putBack.base } },
+    );
     expect(unasked.putBack).toEqual({ ...missing.putBack, reachedAt: expect.any(String) });
     expect(await read('/a/')).toEqual(wrong);
 
@@ -117,9 +126,11 @@ export const putBackWithJobs = (members: Members) =>
 
     await client.compact(await put('other', ''), true);
     expect(await write()).toMatchObject(refusal('ARCHIVE_MOMENT_MISSING'));
-    const undo = [at, `--undo=${putBack.base}`];
-    expect(await plan(exact, ...undo, `--key=${safety}`)).toMatchObject(refusal('PUT_BACK_UNDO_COMPACTED'));
-    const writeUndo = await acknowledge(exact, ...undo, `--before=${safety}`);
+    const undo = { base: putBack.base };
+    expect(await plan(exact, { ...at, undo, archive: { key: safety } })).toMatchObject(
+      refusal('PUT_BACK_UNDO_COMPACTED'),
+    );
+    const writeUndo = await acknowledge(exact, { ...at, undo: { ...undo, safetyKey: safety } });
     await client.compact(await put('other', ''), true);
     const base = await live.revision();
     expect((await writeUndo()).putBack).toMatchObject({ base, written: { count: 3 } });
@@ -127,7 +138,7 @@ export const putBackWithJobs = (members: Members) =>
 
     await put('/k/namespaces/kube-system', '');
     await put('/k/masterleases/10.0.0.1', '', lease);
-    const ofKubernetes = `--revision=${await put('/k/configmaps/shop/app', '')}`;
+    const ofKubernetes = { moment: atRevision(await put('/k/configmaps/shop/app', '')) };
     await remove('/k/configmaps/shop/app');
     for (const prefix of ['/k/configmaps/', '/k'])
       expect(await plan({ prefix }, ofKubernetes)).toMatchObject(refusal('PUT_BACK_KUBERNETES_RUNS'));
@@ -137,7 +148,7 @@ export const putBackWithJobs = (members: Members) =>
     // Fits into a put, and not into a transaction that has the key three times.
     const long = `/large/${'k'.repeat(2_000)}`;
     await put(long, 'x'.repeat(1.5 * 2 ** 20 - 3_000));
-    const ofLarge = `--revision=${await put('/large/small', 'secret')}`;
+    const ofLarge = { moment: atRevision(await put('/large/small', 'secret')) };
     for (const key of [long, '/large/small']) await remove(key);
     expect(await (await acknowledge({ prefix: '/large/' }, ofLarge))()).toMatchObject(
       refusal('PUT_BACK_VALUE_TOO_LARGE'),

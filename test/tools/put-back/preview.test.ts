@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { parseOutcome, terminationMessageLimit } from '../../../src/archives/contract/job-result.ts';
+import { terminationMessageLimit } from '../../../src/archives/contract/job-outcome.ts';
 import { toPutBackResult } from '../../../src/tools/jobs/put-back/put-back-result.ts';
 import { findChanges } from '../../../src/tools/put-back/keys/key-changes.ts';
 import { selectionLimits } from '../../../src/tools/put-back/keys/key-state.ts';
@@ -7,6 +7,7 @@ import { listPlanned } from '../../../src/tools/put-back/name-list.ts';
 import { countPreview } from '../../../src/tools/put-back/preview-counts.ts';
 import { describePreview, formatRows } from '../../../src/tools/put-back/preview-lines.ts';
 import type { Preview } from '../../../src/tools/put-back/put-back-way.ts';
+import { parseOutcome } from '../jobs/job-arguments.ts';
 
 test('a preview of keys says what happens to each, and quotes what a terminal would obey', () => {
   const preview: Preview = {
@@ -36,7 +37,7 @@ test('a result with very many kinds fits into a termination message, and keeps i
   const text = JSON.stringify(result);
   expect(Buffer.byteLength(text)).toBeLessThanOrEqual(terminationMessageLimit);
   expect(text).not.toContain('private');
-  expect(parseOutcome(text)).toEqual(result);
+  expect(parseOutcome('put-back', text)).toEqual(result);
   for (const counts of [result.putBack.comesBack, result.putBack.leftOut])
     expect(counts.map(({ count }) => count).reduce((sum, count) => sum + count)).toBe(500);
 });

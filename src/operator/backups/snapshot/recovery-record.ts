@@ -7,7 +7,7 @@
 import { findCondition } from '../../../api/conditions.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import { timestamp } from '../../../api/timestamp.ts';
-import { isArchiveResult } from '../../../archives/contract/job-result.ts';
+import { isArchiveResult } from '../../../archives/contract/job-outcome.ts';
 import { timeOf } from '../../../archives/stores/parse-answers.ts';
 import { hasFinalizer } from '../../../kube/finalizers.ts';
 import type { Live } from '../../../kube/objects.ts';

@@ -1,13 +1,13 @@
 /** The Jobs of a RaftSnapshot, and the key of its archive. */
 
-import { engineOf, isExternal, productOf } from '../../../api/cluster.ts';
-import { findFork, formatFork } from '../../../api/fork.ts';
+import { engineOf, isExternal } from '../../../api/cluster.ts';
+import { findFork } from '../../../api/fork.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { RaftSnapshotStore, RaftSnapshotStoreSpec } from '../../../api/store.ts';
 import { archiveKey } from '../../../archives/contract/archive-key.ts';
-import { type ArchiveFacts, factsText, parseFacts } from '../../../archives/stores/archive-facts.ts';
+import type { JobRequest } from '../../../archives/contract/job-requests.ts';
+import { type ArchiveFacts, type Descent, toStoredFacts } from '../../../archives/stores/archive-facts.ts';
 import { DAY_MS } from '../../../base/time-units.ts';
-import { keyFlag, literal, timesFlag } from '../../../engines/member-containers.ts';
 import type { Job } from '../../../kube/kinds.ts';
 import { type Live, type OwnerReference, ownedBy } from '../../../kube/objects.ts';
 import type { JobManifest } from '../../../kube/shapes.ts';
@@ -16,8 +16,8 @@ import { isRestored } from '../../resources/backups/cluster-backups.ts';
 import { isDamaged, isOutvoted } from '../../resources/backups/restorable.ts';
 import { clientUrls } from '../../resources/clients/client-urls.ts';
 import { isAsMade } from '../../resources/conditions/outcome.ts';
-import { jobManifest } from '../../resources/jobs/job-manifest.ts';
-import { argumentsOf } from '../../resources/jobs/job-state.ts';
+import { jobManifest, packTimes } from '../../resources/jobs/job-manifest.ts';
+import { readRequest } from '../../resources/jobs/job-state.ts';
 import { readHold } from '../../resources/key-drops/holds.ts';
 import { SNAPSHOT } from '../../resources/labels.ts';
 import { jobNames } from '../../resources/names.ts';
@@ -44,45 +44,34 @@ export function lockOf({ spec, status }: Live<RaftSnapshot>, now: Date): Date | 
   return new Date(status?.lockedUntil ?? now.getTime() + spec.lockDays * DAY_MS);
 }
 
-function lockArguments({ spec: { lockDays } }: Live<RaftSnapshot>): string[] {
-  return lockDays === undefined ? [] : [`--lock-days=${lockDays}`];
-}
-
 /** The first history of a cluster that began empty continues none. */
-function descentArguments({ cluster, restores = [] }: SnapshotObserved): string[] {
-  if (cluster === undefined) return [];
+function describeDescent({ cluster, restores = [] }: SnapshotObserved): Descent | undefined {
+  if (cluster === undefined) return undefined;
   // The cluster's status lists a restore only a moment after its end, and a script takes a snapshot at once.
   const restored = isRestored(cluster) || (!isExternal(cluster) && pastRestores({ cluster, restores }) !== undefined);
-  if (cluster.status?.lineage === undefined && !restored) return [];
+  if (cluster.status?.lineage === undefined && !restored) return undefined;
   // After a person has accepted a loss, the next rebuild must not ask about it again.
-  const fork = cluster.status?.firstStart?.acceptedUntil === undefined && findFork(cluster);
-  return [
-    `--created-at=${cluster.metadata.creationTimestamp}`,
-    ...(restored ? ['--restored'] : []),
-    ...(fork ? [`--fork=${formatFork(fork)}`] : []),
-  ];
+  const fork = cluster.status?.firstStart?.acceptedUntil === undefined ? findFork(cluster) : undefined;
+  return { since: cluster.metadata.creationTimestamp, isRestored: restored, fork };
 }
-
-const recordFlag = (observed: SnapshotObserved, store: Live<RaftSnapshotStore>): string =>
-  literal(`--record=${JSON.stringify(describeRecord(observed, store))}`);
 
 export function saveJob(observed: SnapshotObserved, store: Live<RaftSnapshotStore>): JobManifest {
   const { snapshot, cluster } = observed;
-  const { clusterName } = snapshot.spec;
-  return job(observed, store, jobNames.save(snapshot.metadata.name), 'save', [
-    `--endpoints=${urlsOf(observed).join(',')}`,
-    `--engine=${cluster === undefined ? 'Embedded' : engineOf(cluster)}`,
-    `--cluster=${clusterName}`,
-    `--key=${keyOfArchive(snapshot)}`,
-    '--once',
-    ...timesFlag(observed.revisions),
-    ...descentArguments(observed),
-    ...lockArguments(snapshot),
-    recordFlag(observed, store),
+  return job(observed, store, jobNames.save(snapshot.metadata.name), {
+    verb: 'save',
+    key: keyOfArchive(snapshot),
+    endpoints: urlsOf(observed),
+    engine: cluster === undefined ? 'Embedded' : engineOf(cluster),
+    cluster: snapshot.spec.clusterName,
+    once: true,
+    times: packTimes(observed.revisions),
+    descent: describeDescent(observed),
+    lockDays: snapshot.spec.lockDays,
+    record: describeRecord(observed, store),
     // A snapshot that its policy has just made is certainly new, even if two Kubernetes clusters share a store and have
     // the same schedules.
-    ...(isAsMade(snapshot) ? [] : [`--refuse-others=${prefixOfArchives(snapshot)}`]),
-  ]);
+    refuseOthers: isAsMade(snapshot) ? undefined : prefixOfArchives(snapshot),
+  });
 }
 
 /** Copies the archive of `first`, as its status tells it. */
@@ -92,31 +81,21 @@ export function copyJob(
   { first, source }: CopySource,
 ): JobManifest {
   const { snapshot } = observed;
-  const { key, checksum, sizeBytes } = first.status ?? {};
-  const args = [
-    `--from=${key}`,
-    `--key=${keyOfArchive(snapshot)}`,
-    ...(checksum === undefined ? [] : [`--checksum=${checksum}`]),
-    ...(sizeBytes === undefined ? [] : [`--size=${sizeBytes}`]),
-    ...lockArguments(snapshot),
-    recordFlag({ ...observed, first }, store),
-  ];
-  return job(observed, store, jobNames.save(snapshot.metadata.name), 'copy', args, { source: source.spec });
+  const { key: from = '', checksum, sizeBytes } = first.status ?? {};
+  const { lockDays } = snapshot.spec;
+  const record = describeRecord({ ...observed, first }, store);
+  const request = { verb: 'copy', from, key: keyOfArchive(snapshot), checksum, sizeBytes, lockDays, record } as const;
+  return job(observed, store, jobNames.save(snapshot.metadata.name), request, { source: source.spec });
 }
 
 /**
- * Reads the archive that `saved` wrote, because the Job's result was lost. The Job succeeded, so the archive exists. To
- * save again would overwrite it with today's data, and those may be damaged by now.
+ * Reads the archive again, because the result of the Job that wrote it was lost. That Job succeeded, so the archive
+ * exists. To save again would overwrite it with today's data, and those may be damaged by now.
  */
-export function readAgainJob(
-  observed: SnapshotObserved,
-  store: Live<RaftSnapshotStore>,
-  saved: Live<Job>,
-): JobManifest {
+export function readAgainJob(observed: SnapshotObserved, store: Live<RaftSnapshotStore>): JobManifest {
   const { snapshot } = observed;
-  const engine = argumentsOf(saved).filter((argument) => argument.startsWith('--engine='));
   const name = jobNames.saveAgain(snapshot.metadata.name);
-  return job(observed, store, name, 'verify', [`--key=${keyOfArchive(snapshot)}`, ...engine]);
+  return job(observed, store, name, { verb: 'verify', key: keyOfArchive(snapshot) });
 }
 
 /**
@@ -126,11 +105,9 @@ export function readAgainJob(
 export function findJob(observed: SnapshotObserved, store: Live<RaftSnapshotStore>): JobManifest {
   const { snapshot } = observed;
   const name = jobNames.find(snapshot.metadata.name);
-  const product = productOf(observed.cluster);
-  const engine = product === undefined ? [] : [`--engine=${product}`];
   return snapshot.status?.startTime === undefined
-    ? job(observed, store, name, 'find', [`--prefix=${prefixOfArchives(snapshot)}`])
-    : job(observed, store, name, 'verify', [`--key=${snapshot.status.key ?? keyOfArchive(snapshot)}`, ...engine]);
+    ? job(observed, store, name, { verb: 'find', prefix: prefixOfArchives(snapshot) })
+    : job(observed, store, name, { verb: 'verify', key: snapshot.status.key ?? keyOfArchive(snapshot) });
 }
 
 /**
@@ -147,7 +124,7 @@ export const wantsKeptNote = (snapshot: RaftSnapshot): true | undefined =>
 export function noteJob(observed: SnapshotObserved, store: Live<RaftSnapshotStore>, givenUpBy = ''): JobManifest {
   const { metadata, status: { key = '', sizeBytes = 0, verification: _, ...known } = {} } = observed.snapshot;
   const heldFor = readHold(observed.snapshot);
-  const facts = factsText({
+  const facts = toStoredFacts({
     ...known,
     sizeBytes,
     givenUpBy,
@@ -156,8 +133,8 @@ export function noteJob(observed: SnapshotObserved, store: Live<RaftSnapshotStor
     kept: wantsKeptNote(observed.snapshot) ?? (known.kept ? false : undefined),
     heldFor,
     endsHold: known.heldFor && !heldFor ? true : undefined,
-  }).trimEnd();
-  return job(observed, store, jobNames.note(metadata.name), 'note', [keyFlag(key), `--facts=${facts}`]);
+  });
+  return job(observed, store, jobNames.note(metadata.name), { verb: 'note', key, facts });
 }
 
 /** Notes that the archive of a deleted snapshot is kept. */
@@ -167,16 +144,17 @@ export function keepJob(
   owner: OwnerReference,
 ): JobManifest {
   const { metadata, status: { key = '', sizeBytes = 0 } = {} } = observed.snapshot;
-  const args = [keyFlag(key), `--facts=${factsText({ sizeBytes, kept: true }).trimEnd()}`];
-  return job(observed, store, jobNames.remove(metadata.name), 'note', args, { owner });
+  const facts = toStoredFacts({ sizeBytes, kept: true });
+  return job(observed, store, jobNames.remove(metadata.name), { verb: 'note', key, facts }, { owner });
 }
 
-/** What a Job of `noteJob` writes. */
-export function readNotes(
-  noting: Live<Job>,
-): Pick<ArchiveFacts, 'givenUpBy' | 'outvoted' | 'damaged' | 'heldFor' | 'kept'> {
-  const facts = argumentsOf(noting).find((argument) => argument.startsWith('--facts='));
-  const { givenUpBy, outvoted, damaged, heldFor, kept } = parseFacts(facts?.slice('--facts='.length) ?? '') ?? {};
+export type Notes = Pick<ArchiveFacts, 'givenUpBy' | 'outvoted' | 'damaged' | 'heldFor' | 'kept'>;
+
+/** What a Job of `noteJob` writes. Undefined if that cannot be told. */
+export function readNotes(noting: Live<Job>): Notes | undefined {
+  const request = readRequest(noting, 'note');
+  if (!request || !('facts' in request)) return undefined;
+  const { givenUpBy, outvoted, damaged, heldFor, kept } = request.facts;
   return {
     givenUpBy: givenUpBy || undefined,
     outvoted,
@@ -193,18 +171,16 @@ export function deleteJob(
   owner: OwnerReference = ownedBy(observed.snapshot),
 ): JobManifest {
   const { snapshot } = observed;
-  const args = [`--key=${snapshot.status?.key ?? keyOfArchive(snapshot)}`];
-  // The object knows of the note, so a user has removed the annotation since.
-  if (snapshot.status?.kept) args.push('--also-kept');
-  return job(observed, store, jobNames.remove(snapshot.metadata.name), 'delete', args, { owner });
+  // If the object knows of the note that keeps the archive, a user has removed the annotation since.
+  const { key = keyOfArchive(snapshot), kept: alsoKept } = snapshot.status ?? {};
+  return job(observed, store, jobNames.remove(snapshot.metadata.name), { verb: 'delete', key, alsoKept }, { owner });
 }
 
 function job(
   { snapshot, cluster, settings }: SnapshotObserved,
   store: Live<RaftSnapshotStore>,
   name: string,
-  verb: 'save' | 'copy' | 'verify' | 'find' | 'note' | 'delete',
-  args: readonly string[],
+  request: JobRequest,
   {
     owner = ownedBy(snapshot),
     source,
@@ -217,13 +193,12 @@ function job(
     cluster: snapshot.spec.clusterName,
     component: 'snapshot',
     labels: { [SNAPSHOT]: snapshot.metadata.name },
-    verb,
-    args,
+    request,
     store: store.spec,
     storeName: store.metadata.name,
     source,
     worksFor: cluster?.spec,
-    speaksWith: verb === 'save' ? cluster : undefined,
+    speaksWith: request.verb === 'save' ? cluster : undefined,
     settings,
   });
 }

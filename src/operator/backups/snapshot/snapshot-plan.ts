@@ -2,7 +2,8 @@
 
 import { findCondition, isTrue } from '../../../api/conditions.ts';
 import type { RaftSnapshotStatus } from '../../../api/snapshot.ts';
-import { isArchiveResult, type JobProgress } from '../../../archives/contract/job-result.ts';
+import { isArchiveResult } from '../../../archives/contract/job-outcome.ts';
+import type { JobProgress } from '../../../archives/contract/job-result.ts';
 import { timeOf } from '../../../archives/stores/parse-answers.ts';
 import { givenUpBy, restoresOf } from '../../../base/given-up.ts';
 import { hasFinalizer } from '../../../kube/finalizers.ts';
@@ -24,12 +25,10 @@ import { same } from '../../runtime/manifests.ts';
 import { nextTry } from '../../runtime/retry.ts';
 import { planEarlier } from './recovery-record.ts';
 import { planDeletion } from './snapshot-deletion.ts';
-import { copyJob, noteJob, readAgainJob, readNotes, saveJob, wantsKeptNote } from './snapshot-jobs.ts';
+import { copyJob, type Notes, noteJob, readAgainJob, readNotes, saveJob, wantsKeptNote } from './snapshot-jobs.ts';
 import { copySource, findSnapshotObstacle, type Missing, storeOf } from './snapshot-obstacles.ts';
 import { fail, planCondition, reject, succeed, succeedUnread } from './snapshot-outcome.ts';
 import type { SnapshotAction, SnapshotObserved, SnapshotPlan } from './snapshot-types.ts';
-
-type Notes = ReturnType<typeof readNotes>;
 
 const RECHECK_MS = 1_000;
 
@@ -81,7 +80,7 @@ export function planSnapshot(observed: SnapshotObserved, now: Date): SnapshotPla
         'the result of the Job was lost: the operator reads the archive',
         now,
         {
-          actions: [{ kind: 'createJob', job: readAgainJob(observed, observed.store, job) }],
+          actions: [{ kind: 'createJob', job: readAgainJob(observed, observed.store) }],
         },
       );
     }
@@ -90,12 +89,9 @@ export function planSnapshot(observed: SnapshotObserved, now: Date): SnapshotPla
 
 /** The Job as it would be made now, unless something is missing for it. */
 function jobToday(observed: SnapshotObserved, job: Live<Job>, now: Date): JobManifest | undefined {
-  const { snapshot, store, jobs } = observed;
+  const { snapshot, store } = observed;
   const { name } = snapshot.metadata;
-  if (job.metadata.name === jobNames.saveAgain(name)) {
-    const saved = jobs.find(({ metadata }) => metadata.name === jobNames.save(name));
-    return store && saved && readAgainJob(observed, store, saved);
-  }
+  if (job.metadata.name === jobNames.saveAgain(name)) return store && readAgainJob(observed, store);
   const work = workOf(observed, now);
   return 'job' in work ? work.job : undefined;
 }
@@ -169,6 +165,7 @@ function planNotes(observed: SnapshotObserved, now: Date): SnapshotPlan {
   if (state.kind === 'ending') return { actions: [], requeueAfterMs: RECHECK_MS };
   const removal = { kind: 'deleteJob', name: job.metadata.name, uid: job.metadata.uid } as const;
   const written = readNotes(job);
+  if (!written) return { actions: [removal], requeueAfterMs: RECHECK_MS };
   if (state.kind !== 'failed') {
     const record = { kind: 'status', status: { ...status, ...written } } as const;
     return { actions: same(written, noted) ? [removal] : [record], requeueAfterMs: RECHECK_MS };

@@ -47,7 +47,7 @@ interface LookedByJob extends Looked {
 export type Report = (
   store: Live<RaftSnapshotStore>,
   finding: StoreFinding,
-  next: Pick<Looked, 'afterMs'>,
+  afterMs: number,
   context: ReconcileContext,
 ) => Promise<void>;
 
@@ -93,9 +93,8 @@ export class StoreCheckJobs {
     const conclude = async (finding: StoreFinding): Promise<ReconcileResult> => {
       const failures = countFailures(finding, known?.failures);
       const afterMs = nextLookMs(jobPace, failures, this.#waiters.findNewest(key) !== '');
-      const looked = { finding, failures, afterMs };
-      this.#looked.set(key, { ...looked, of, volume, dueAt: clock.monotonic() + afterMs });
-      await this.#report(store, finding, looked, context);
+      this.#looked.set(key, { finding, failures, afterMs, of, volume, dueAt: clock.monotonic() + afterMs });
+      await this.#report(store, finding, afterMs, context);
       return { requeueAfterMs: this.#stale.has(key) ? JOB_POLL_MS : afterMs };
     };
     const job = views.jobs.get(keyOf(ref));
@@ -105,7 +104,7 @@ export class StoreCheckJobs {
       const awaited = known && known.finding.kind !== 'ready' && this.#waiters.isNewly(key);
       if (known && waitMs > 0 && !awaited) {
         // The report on a working store also depends on which fields of its spec this operator knows.
-        if (known.finding.kind === 'ready') await this.#report(store, known.finding, known, context);
+        if (known.finding.kind === 'ready') await this.#report(store, known.finding, known.afterMs, context);
         return { requeueAfterMs: waitMs };
       }
       this.#stale.delete(key);
@@ -124,16 +123,17 @@ export class StoreCheckJobs {
     const refused = this.#refusedPods.of(key, withoutPods([job], pods), pods);
     const state = readJob(job, pods, new Date(context.now), refused);
     const found = readCheck(job, state, locationOf(store));
-    if (found.kind === 'checking') {
+    if (found?.kind === 'checking') {
       for (const action of remedy(job, state, checkJob(store, of, settings)))
         await actForOwner(this.#deps, store, action, context.signal);
       // The last result stands until there is a new one.
-      if (!known) await this.#report(store, found, { afterMs: 0 }, context);
+      if (!known) await this.#report(store, found, 0, context);
       return { requeueAfterMs: JOB_POLL_MS };
     }
-    const result = await conclude(
-      found.kind === 'ready' ? { ...found, notes: [...found.notes, ...notesOn(store)] } : found,
-    );
+    if (!found) this.markStale(key);
+    const result = found
+      ? await conclude(found.kind === 'ready' ? { ...found, notes: [...found.notes, ...notesOn(store)] } : found)
+      : { requeueAfterMs: JOB_POLL_MS };
     await deleteCascading(client, jobs, ref, job.metadata.uid);
     views.jobs.gone(keyOf(ref));
     return result;

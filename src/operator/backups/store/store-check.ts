@@ -2,10 +2,12 @@
  * Stores that a Job checks. A store without credentials is used with the identity of its Jobs' pods, which the operator
  * does not have and must not lend. Volumes are checked by a Job because the operator cannot mount them.
  */
+
 import { createHash } from 'node:crypto';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { RaftSnapshotStore, StoreTrial } from '../../../api/store.ts';
-import type { DeleteResult } from '../../../archives/contract/job-result.ts';
+import type { RequestOf } from '../../../archives/contract/job-requests.ts';
+import type { JobResult } from '../../../archives/contract/job-result.ts';
 import {
   packChoice,
   packKeys,
@@ -21,13 +23,13 @@ import type { Job } from '../../../kube/kinds.ts';
 import { controllerOf, type Key, type KubeObject, keyOf, type Live, ownedBy } from '../../../kube/objects.ts';
 import type { JobManifest, JobSpec } from '../../../kube/shapes.ts';
 import { jobManifest } from '../../resources/jobs/job-manifest.ts';
-import { argumentsOf, type JobState } from '../../resources/jobs/job-state.ts';
+import { type JobState, readRequest } from '../../resources/jobs/job-state.ts';
 import { FIND_ARCHIVES } from '../../resources/labels.ts';
 import type { PodSettings } from '../../resources/pods/restricted.ts';
 import { listExpected, type Sightings } from './archive-marks.ts';
 import { planSearch } from './earlier-search.ts';
 import { awaitedSince } from './existing-archives.ts';
-import type { KeyQuestion, StoreFinding, TriedKeys } from './store-plan.ts';
+import type { KeyQuestion, StoreFinding } from './store-plan.ts';
 
 /** Time to pull the image, to find a node, and for the store to answer. */
 const DEADLINE_SECONDS = 600;
@@ -35,9 +37,6 @@ const DEADLINE_SECONDS = 600;
 const KEEP_SECONDS = 3600;
 
 const NAME_PREFIX = 'store-check-';
-const ARCHIVES_FLAG = '--archives=';
-const KEYS_FLAG = '--try-keys=';
-const TRIED_FLAG = '--tried=';
 
 /** Raise it when the trial makes new requests, so that the results of earlier releases do not count. */
 const TRIAL_EDITION = 2;
@@ -86,6 +85,7 @@ export function checkJob(
   const asked = unpackKeys(packed);
   // Only a Job that knows all records can tell which archives have none.
   const knowsAll = asked.length === keys.length;
+  const unread = new Set(keyQuestion?.archives);
   const manifest = jobManifest({
     name,
     namespace: store.metadata.namespace ?? 'default',
@@ -93,17 +93,18 @@ export function checkJob(
     cluster: '',
     component: 'snapshot',
     labels: {},
-    verb: 'check',
-    args: [
-      `--prefix=${store.metadata.namespace}/`,
-      ...(before ? [`--earlier-than=${before.toISOString()}`] : []),
-      ...(left ? [`--oldest=${left}`] : []),
-      ...(keys.length > 0 ? [ARCHIVES_FLAG + packed, `--sizes=${packSizes(asked.map((key) => sizes.get(key)))}`] : []),
-      ...(knowsAll ? [`--created-at=${store.metadata.creationTimestamp}`] : []),
-      ...(knowsAll && recent ? [`--recent-of=${recent.store}`, `--recent-since=${recent.since.toISOString()}`] : []),
-      ...(needsTrial(store, name) ? [`--trial=${hashIn(name)}`] : []),
-      ...(keyQuestion ? listKeyFlags(keyQuestion, asked) : []),
-    ],
+    request: {
+      verb: 'check',
+      prefix: `${store.metadata.namespace}/`,
+      earlier: before && { than: before.toISOString(), oldest: left || undefined },
+      ...(keys.length > 0 && { archives: packed, sizes: packSizes(asked.map((key) => sizes.get(key))) }),
+      ...(knowsAll && {
+        createdAt: store.metadata.creationTimestamp,
+        recent: recent && { store: recent.store, since: recent.since.toISOString() },
+      }),
+      trial: needsTrial(store, name) ? hashIn(name) : undefined,
+      tryKeys: keyQuestion && { version: keyQuestion.version, tried: packChoice(asked, (key) => !unread.has(key)) },
+    },
     store: store.spec,
     storeName: store.metadata.name,
     settings,
@@ -116,11 +117,6 @@ export function checkJob(
   return { ...manifest, spec: { ...manifest.spec, ...limits } };
 }
 
-function listKeyFlags({ version, archives }: KeyQuestion, all: readonly string[]): string[] {
-  const unread = new Set(archives);
-  return [KEYS_FLAG + version, TRIED_FLAG + packChoice(all, (key) => !unread.has(key))];
-}
-
 /** The store that a Job checks. */
 export function checkedStore(job: Live<KubeObject>): readonly Key[] {
   const owner = controllerOf(job);
@@ -129,24 +125,30 @@ export function checkedStore(job: Live<KubeObject>): readonly Key[] {
     : [];
 }
 
-/** What the Job has found or, while it runs, what it waits for. */
-export function readCheck(job: Live<Job>, state: JobState, location: string): StoreFinding {
+/** What the Job has found or, while it runs, what it waits for. Undefined if its result cannot be understood. */
+export function readCheck(job: Live<Job>, state: JobState, location: string): StoreFinding | undefined {
   const { metadata } = job;
   const name = `Job "${metadata.name}"`;
   switch (state.kind) {
     case 'succeeded': {
-      const { keyTrial, lacksKey } = state.result as DeleteResult;
-      const triedKeys = readTriedKeys(job, keyTrial);
+      const request = readRequest(job, 'check');
+      if (!request) return undefined;
+      const { keyTrial, lacksKey, notes = [], trial, presence, contents } = state.result as JobResult<'check'>;
+      // The request tells which archives the Job has looked for: the snapshots may be others by now.
+      const keys = unpackKeys(request.archives ?? '');
+      const lookedAt = Date.parse(metadata.creationTimestamp);
+      const tried = readTriedKeys(keys, request, keyTrial);
+      const triedKeys = tried && { ...tried, lookedAt };
       if (lacksKey !== undefined) return { kind: 'refused', code: 'STORE_KEY_ABSENT', message: lacksKey, triedKeys };
       return {
         kind: 'ready',
         triedKeys,
         location,
-        notes: state.result.notes ?? [],
-        trial: 'trial' in state.result ? { ...state.result.trial, id: hashIn(metadata.name) } : undefined,
-        sightings: 'presence' in state.result ? readSightings(job, state.result.presence) : undefined,
-        contents: 'contents' in state.result ? unpacked(state.result.contents) : undefined,
-        lookedAt: Date.parse(metadata.creationTimestamp),
+        notes,
+        trial: trial && { ...trial, id: hashIn(metadata.name) },
+        sightings: presence === undefined ? undefined : readSightings(keys, presence),
+        contents: unpacked(contents),
+        lookedAt,
       };
     }
     case 'lost':
@@ -170,26 +172,19 @@ export function readCheck(job: Live<Job>, state: JobState, location: string): St
   }
 }
 
-/** The Job's own arguments tell which archives it has looked for: the snapshots may be others by now. */
-function readSightings(job: Live<Job>, packed = ''): Sightings | undefined {
-  const keys = unpackKeys(readFlag(job, ARCHIVES_FLAG));
+function readSightings(keys: readonly string[], packed: string): Sightings | undefined {
   const presence = unpackPresence(packed);
   return keys.length === presence.length ? { keys, presence } : undefined;
 }
 
-function readTriedKeys(job: Live<Job>, packed = ''): TriedKeys | undefined {
+function readTriedKeys(all: readonly string[], { tryKeys }: RequestOf<'check'>, packed = '') {
   const trial = unpackKeyTrial(packed);
-  if (!trial) return undefined;
-  const all = unpackKeys(readFlag(job, ARCHIVES_FLAG));
-  const skipped = unpackChoice(all, readFlag(job, TRIED_FLAG));
+  if (!trial || !tryKeys) return undefined;
+  const skipped = unpackChoice(all, tryKeys.tried ?? '');
   return {
-    version: readFlag(job, KEYS_FLAG),
+    version: tryKeys.version,
     entries: trial.entries,
     archives: all.filter((key) => !skipped.has(key)),
     results: trial.results.filter((_, at) => !skipped.has(all[at] ?? '')),
-    lookedAt: Date.parse(job.metadata.creationTimestamp),
   };
 }
-
-const readFlag = (job: Live<Job>, flag: string): string =>
-  (argumentsOf(job).find((argument) => argument.startsWith(flag)) ?? '').slice(flag.length);

@@ -153,7 +153,7 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
     if (!answer?.value) {
       if (answer?.error === undefined) return {};
       const message = `${locationOf(store)} cannot be checked: ${messageOf(answer.error)}`;
-      await report(store, { kind: 'checking', message }, { afterMs: 0 }, context);
+      await report(store, { kind: 'checking', message }, 0, context);
       return {};
     }
     return applyLook(key, await recordAccessMode(store, answer.value.finding), version, answer.value, context);
@@ -185,7 +185,7 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
       looked.finding.volume &&
       views.snapshots.byIndex('store', key).length > 0
     ) {
-      await report(store, looked.finding, looked, context);
+      await report(store, looked.finding, looked.afterMs, context);
       // Only a Job can tell which archives have lost their key too.
       return lookByJob(key, views.stores.get(key) ?? store, context, { volume: looked.finding.volume });
     }
@@ -194,13 +194,13 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
       const { counted, ...seen } = contents.of(key, store, version, rewinds.ask(store)) ?? {};
       const sums = totals.now(key, store, counted);
       const finding = { ...looked.finding, ...seen, contents: sums && { ...counted?.contents, ...sums } };
-      await report(store, finding, looked, context);
+      await report(store, finding, looked.afterMs, context);
       return {};
     }
     // The store may come back with other contents.
     contents.forget(key);
     if (waiters.isNewly(key)) statusPolls.refresh(key);
-    await report(store, looked.finding, looked, context);
+    await report(store, looked.finding, looked.afterMs, context);
     return {};
   }
 
@@ -258,7 +258,7 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
   async function report(
     store: Live<RaftSnapshotStore>,
     finding: StoreFinding,
-    { afterMs }: Pick<Looked, 'afterMs'>,
+    afterMs: number,
     { now, log }: ReconcileContext,
   ): Promise<void> {
     let written = store;

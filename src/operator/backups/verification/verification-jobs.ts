@@ -4,12 +4,11 @@ import { apiVersion } from '../../../api/meta.ts';
 import type { RaftRestore } from '../../../api/restore.ts';
 import type { AsWritten } from '../../../api/schema.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
-import type { Verb } from '../../../archives/contract/job-verbs.ts';
-import { factsText } from '../../../archives/stores/archive-facts.ts';
-import { checksumFlag, keyFlag, literal } from '../../../engines/member-containers.ts';
+import type { JobRequest, RequestOf } from '../../../archives/contract/job-requests.ts';
+import { toStoredFacts } from '../../../archives/stores/archive-facts.ts';
 import { controllerOf, type Live, ownedBy } from '../../../kube/objects.ts';
 import type { JobManifest, ManifestOf } from '../../../kube/shapes.ts';
-import { type JobServer, jobManifest } from '../../resources/jobs/job-manifest.ts';
+import { type JobServer, jobManifest, PROGRAM } from '../../resources/jobs/job-manifest.ts';
 import { MANAGED_BY, NOT_BACKED_UP, VERIFIED_SNAPSHOT } from '../../resources/labels.ts';
 import { verificationName } from '../../resources/names.ts';
 import { podsOfVerification, throwAwayServer, throwAwaySpec } from './throw-away-cluster.ts';
@@ -19,8 +18,7 @@ import type { VerificationAction, VerificationObserved } from './verification-ty
 function job(
   observed: VerificationObserved,
   store: Live<RaftSnapshotStore>,
-  verb: Extract<Verb, 'verify' | 'note' | 'try'>,
-  args: readonly string[],
+  request: JobRequest,
   server?: JobServer,
 ): JobManifest {
   const { snapshot, settings } = observed;
@@ -32,8 +30,7 @@ function job(
     cluster: spec.clusterName,
     component: 'proof',
     labels: { [VERIFIED_SNAPSHOT]: metadata.name },
-    verb,
-    args,
+    request,
     store: store.spec,
     storeName: store.metadata.name,
     worksFor: {
@@ -49,32 +46,29 @@ function job(
 export function readingJob(observed: VerificationObserved, store: Live<RaftSnapshotStore>): JobManifest {
   const { key = '', checksum, engine, verification } = observed.snapshot.status ?? {};
   if (verification?.running?.mode === 'Restore' && isProduct(engine)) {
-    const expected = observed.policy?.spec.verification?.expect ?? [];
-    const count = expected.length === 0 ? [] : [literal(`--count=${JSON.stringify(wantedKeys(expected))}`)];
-    const args = [keyFlag(key), ...checksumFlag(checksum), `--engine=${engine}`, ...count];
-    return job(observed, store, 'try', args, throwAwayServer(observed, engine));
+    const count = wantedKeys(observed.policy?.spec.verification?.expect ?? []);
+    const request = { verb: 'try', key, checksum, engine, program: PROGRAM, count } as const;
+    return job(observed, store, request, throwAwayServer(observed, engine));
   }
-  return job(observed, store, 'verify', [
-    keyFlag(key),
-    ...checksumFlag(checksum),
-    ...(engine === undefined ? [] : [`--engine=${engine}`]),
-    // Without a checksum only the plan can tell whether it is the same archive.
-    ...(checksum === undefined ? [] : ['--note=Checksum']),
-  ]);
+  // Without a checksum only the plan can tell whether it is the same archive.
+  return job(observed, store, { ...askToVerify(observed), note: checksum && 'Checksum' });
+}
+
+function askToVerify({ snapshot }: VerificationObserved): JobRequest<'verify'> {
+  const { key = '', checksum, engine = 'Embedded' } = snapshot.status ?? {};
+  return { verb: 'verify', key, checksum, engine: engine as RequestOf<'verify'>['engine'] };
 }
 
 /** Builds the archive's state from the snapshot before it and the archived changes. */
 export function rebuildingJob(observed: VerificationObserved, store: Live<RaftSnapshotStore>): JobManifest {
-  const { key = '', checksum, engine } = observed.snapshot.status ?? {};
-  const ofEngine = engine === undefined ? [] : [`--engine=${engine}`];
-  return job(observed, store, 'verify', [keyFlag(key), ...checksumFlag(checksum), ...ofEngine, '--rebuild']);
+  return job(observed, store, { ...askToVerify(observed), rebuild: true });
 }
 
 /** Records beside the archive that a cluster was started from it. */
 export function notingJob(observed: VerificationObserved, store: Live<RaftSnapshotStore>, time: string): JobManifest {
   const { key = '', sizeBytes = 0, givenUpBy: _, heldFor: _held, ...known } = observed.snapshot.status ?? {};
-  const facts = factsText({ ...known, sizeBytes, verification: { mode: 'Restore', time } }).trimEnd();
-  return job(observed, store, 'note', [keyFlag(key), `--facts=${facts}`]);
+  const facts = toStoredFacts({ ...known, sizeBytes, verification: { mode: 'Restore', time } });
+  return job(observed, store, { verb: 'note', key, facts });
 }
 
 /** Names the archive by its key, so that this archive is restored, and not a copy of it. */

@@ -8,7 +8,8 @@ import { findCondition, type Observation, setCondition } from '../../../api/cond
 import { isProduct } from '../../../api/external.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
 import { CHANGES_VERIFIED } from '../../../api/verification.ts';
-import { isArchiveResult, type Rebuilt } from '../../../archives/contract/job-result.ts';
+import { isArchiveResult } from '../../../archives/contract/job-outcome.ts';
+import type { Rebuilt } from '../../../archives/contract/job-result.ts';
 import type { Live } from '../../../kube/objects.ts';
 import { PROVING } from '../../resources/dependencies.ts';
 import { currentJob, remedy } from '../../resources/jobs/job-state.ts';

@@ -4,16 +4,18 @@
  */
 
 import { type AnyCluster, isExternal, type NewClusterSpec } from '../../../api/cluster.ts';
+import type { RevisionSample } from '../../../api/compaction.ts';
 import { isProduct } from '../../../api/external.ts';
 import type { PodTemplate } from '../../../api/pod.ts';
 import type { RaftSnapshotStoreSpec } from '../../../api/store.ts';
 import {
-  jobVerbs,
-  KUBERNETES_CA_VARIABLE,
-  needsTime,
+  formatRequest,
+  type JobRequest,
+  type MemberAccess,
   type Verb,
-  writesStore,
-} from '../../../archives/contract/job-verbs.ts';
+} from '../../../archives/contract/job-requests.ts';
+import { jobVerbs, KUBERNETES_CA_VARIABLE, needsTime, writesStore } from '../../../archives/contract/job-verbs.ts';
+import { encodeTimes } from '../../../base/revision-times.ts';
 import { credentialKeys, productKeys } from '../../../engines/connection-credentials.ts';
 import { literal, progressPort } from '../../../engines/member-containers.ts';
 import { audience } from '../../../engines/products/product.ts';
@@ -54,15 +56,7 @@ import { jobPods, memberPods } from '../pods/pod-template-merge.ts';
 import { JOB_CONTAINER } from '../pods/pods.ts';
 import { containerSecurityContext, type PodSettings } from '../pods/restricted.ts';
 import { storeEnvironment, storeMounts, storeVolumes } from '../stores/store-access.ts';
-import {
-  certificatesAt,
-  certificatesMount,
-  certificatesVolume,
-  givenAt,
-  givenVolume,
-  jobRoles,
-  rootSecretName,
-} from '../tls/certificates.ts';
+import { certificatesMount, certificatesVolume, givenVolume, jobRoles, rootSecretName } from '../tls/certificates.ts';
 import { POINTLESS } from './job-state.ts';
 import {
   listStoreMounts,
@@ -76,7 +70,7 @@ const FOLDER = '/tmp';
 const BULK_VERBS: readonly Verb[] = ['save', 'verify', 'find', 'moment'];
 const LOGIN_TOKEN = 'login-token';
 /** Where a Job has the program of a server, and what unseals it. */
-const PROGRAM = `${FOLDER}/server`;
+export const PROGRAM = `${FOLDER}/server`;
 const UNSEAL = '/unseal';
 /** Where a Job has the volume of a member. */
 const ASIDE = '/member';
@@ -97,8 +91,8 @@ export interface JobInput {
   readonly component: Component;
   /** Labels by which the owner's controller finds the Job and its pods. */
   readonly labels: Labels;
-  readonly verb: Verb;
-  readonly args: readonly string[];
+  /** What follows from `speaksWith`, `server` and `aside` is added to it. */
+  readonly request: JobRequest;
   /** Absent if the Job only connects to members. */
   readonly store?: RaftSnapshotStoreSpec;
   /** The name of the store, for messages. */
@@ -154,7 +148,8 @@ const isNotFrozen: Probe = {
 };
 
 export function jobManifest(input: JobInput): JobManifest {
-  const { verb, store, storeName, source, worksFor, speaksWith, server, aside, settings } = input;
+  const { request, store, storeName, source, worksFor, speaksWith, server, aside, settings } = input;
+  const { verb } = request;
   const { copies = [], adapt = (given) => given } = input;
   const several = listSeveralStores(input);
   const merged = store && several ? { ...store, podTemplate: mergeStoreTemplates(several) } : store;
@@ -185,7 +180,7 @@ export function jobManifest(input: JobInput): JobManifest {
       env: [
         ...access.env,
         ...(BULK_VERBS.includes(verb) ? listBulkVariables(template, FOLDER) : []),
-        ...(needsTime(verb, input.args) ? [kubernetesCa] : []),
+        ...(needsTime(request) ? [kubernetesCa] : []),
       ],
       ports: [{ name: 'progress', containerPort: progressPort }],
       ...(deadlineSeconds === undefined && { livenessProbe: isNotFrozen }),
@@ -233,15 +228,13 @@ export function jobManifest(input: JobInput): JobManifest {
       ...volumes,
     ],
   };
-  const args = [
-    'job',
-    verb,
-    ...input.args,
-    ...(credentials?.args ?? []),
-    ...(aside ? [`--aside=${aside.lineages.join()}`, `--volume=${ASIDE}`] : []),
-    ...(server ? [`--program=${PROGRAM}`] : []),
-    ...(unseals ? [`--unseal-dir=${UNSEAL}`] : []),
-  ];
+  const whole = {
+    ...request,
+    ...credentials?.access,
+    ...(aside && { aside: { lineages: aside.lineages, volume: ASIDE } }),
+    ...(unseals && { unsealDir: UNSEAL }),
+  };
+  const args = ['job', ...formatRequest(whole).map(literal)];
   const head = {
     name: input.name,
     namespace: input.namespace,
@@ -269,11 +262,11 @@ export function jobManifest(input: JobInput): JobManifest {
 }
 
 /** What the pod needs to reach its stores. */
-function describeAccess({ verb, args, store }: JobInput, several: Stores | undefined) {
+function describeAccess({ request, store }: JobInput, several: Stores | undefined) {
   if (several)
     return { env: listStoreVariables(several), mounts: listStoreMounts(several), volumes: listStoreVolumes(several) };
   if (!store) return { env: [], mounts: [], volumes: [] };
-  const isReadOnly = store.readOnly === true || !writesStore(verb, args);
+  const isReadOnly = store.readOnly === true || !writesStore(request);
   return {
     env: storeEnvironment(store),
     mounts: storeMounts(store, isReadOnly),
@@ -368,39 +361,43 @@ const unsealVolume = (secretName: string): Volume => ({
   },
 });
 
-/** With which a Job connects to the members of a cluster, and where its pod has them. */
+/** Tells a Job when revisions were reached. */
+export function packTimes(samples: readonly RevisionSample[] = []): number[] | undefined {
+  const times = samples.map(({ time, revision }) => ({ time: Date.parse(time), revision }));
+  return times.length === 0 ? undefined : encodeTimes(times);
+}
+
+/** With which a Job connects to the members of a cluster, and the volume that has it. */
 interface MemberCredentials {
-  readonly args: readonly string[];
-  /** Mounted as `certificatesMount`. */
+  readonly access: Omit<MemberAccess, 'endpoints'>;
   readonly volume?: Volume;
 }
 
-export function memberCredentials(cluster: AnyCluster): MemberCredentials {
+/** `root`: where the pod mounts the volume. */
+export function memberCredentials(cluster: AnyCluster, root = certificatesMount.mountPath): MemberCredentials {
   if (isExternal(cluster)) {
     const { secretNames = [], serverName, engine, login } = cluster.spec.external;
-    const { kubernetesRole: role, path } = login ?? {};
+    const { kubernetesRole: role, path: loginPath } = login ?? {};
     const token: VolumeProjection[] =
       role === undefined ? [] : [{ serviceAccountToken: { audience, path: LOGIN_TOKEN } }];
     const keys = isProduct(engine) ? productKeys : credentialKeys;
     return {
-      args: [
-        ...(secretNames.length === 0 ? [] : [`--credentials-dir=${givenAt(secretNames).join()}`]),
-        ...(serverName === undefined ? [] : [`--server-name=${serverName}`]),
-        ...(role === undefined
-          ? []
-          : [`--login-role=${role}`, `--login-token=${certificatesMount.mountPath}/${LOGIN_TOKEN}`]),
-        ...(path === undefined ? [] : [`--login-path=${path}`]),
-      ],
+      access: {
+        credentialsDirs: secretNames.length === 0 ? undefined : secretNames.map((_, at) => `${root}/${at}`),
+        serverName,
+        login: role === undefined ? undefined : { role, tokenFile: `${root}/${LOGIN_TOKEN}` },
+        loginPath,
+      },
       volume: secretNames.length + token.length === 0 ? undefined : givenVolume(secretNames, keys, token),
     };
   }
   if (cluster.spec.tls.mode === 'Disabled') {
     // Also while users are off, since a person may turn them on at any time. The Secret need not exist.
-    const names = [rootSecretName(cluster.metadata.name)];
-    return { args: [`--root-password-file=${givenAt(names)[0]}/password`], volume: givenVolume(names, ['password']) };
+    const volume = givenVolume([rootSecretName(cluster.metadata.name)], ['password']);
+    return { access: { rootPasswordFile: `${root}/0/password` }, volume };
   }
   return {
-    args: [`--tls-dir=${jobRoles.map(certificatesAt).join()}`],
+    access: { tlsDirs: jobRoles.map((role) => `${root}/${role}`) },
     volume: certificatesVolume(cluster, jobRoles),
   };
 }

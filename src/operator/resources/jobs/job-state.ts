@@ -2,13 +2,8 @@
  * The state of a Job, for every kind that has Jobs, and what helps a Job that is stuck. The state is that of its
  * container `job`: a sidecar may still run beside that, and a lost node reports nothing to Kubernetes.
  */
-import {
-  type ArchiveResult,
-  type DeleteResult,
-  isFailure,
-  type JobFailure,
-  parseOutcome,
-} from '../../../archives/contract/job-result.ts';
+import { isVerb, type JobRequest, parseRequest, type Verb } from '../../../archives/contract/job-requests.ts';
+import { type JobResult, parseFailure, parseResult } from '../../../archives/contract/job-result.ts';
 import type { Job, Pod } from '../../../kube/kinds.ts';
 import { controllerOf, isOwnedBy, type Live, type Manifest } from '../../../kube/objects.ts';
 import { inShort } from '../../runtime/event-words.ts';
@@ -40,6 +35,10 @@ const CUT_OFF_MS = 60_000;
 /** A pod whose work has ended ends within a moment, unless it has sidecars that do not know of that. */
 const IDLE_MS = 10_000;
 
+type Success = {
+  [Each in Verb]: { readonly kind: 'succeeded'; readonly verb: Each; readonly result: JobResult<Each> };
+}[Verb];
+
 /** What can be known of a Job by looking at it and at its pods. */
 export type JobState =
   /** No pod is at work. */
@@ -61,7 +60,7 @@ export type JobState =
   | { readonly kind: 'running' }
   /** The Job has ended, but the last status of its pod has not arrived yet. */
   | { readonly kind: 'ending' }
-  | { readonly kind: 'succeeded'; readonly result: ArchiveResult | DeleteResult }
+  | Success
   /** `permanent`: the program says that another try would end in the same way. */
   | { readonly kind: 'failed'; readonly code: string; readonly message: string; readonly permanent: boolean }
   /** It has ended well, but its result can no longer be read: its pod was removed, or left no message. */
@@ -101,8 +100,8 @@ export function readJob(
   const last = own.at(-1);
   // Kubernetes calls a Job complete some two seconds after its pod has ended well, and never as long as a sidecar runs
   // on.
-  const result = resultOf(own);
-  if (result !== undefined) return { kind: 'succeeded', result };
+  const success = findSuccess(readVerb(job), own);
+  if (success) return success;
   if (conditionOf(job, 'Complete')) {
     const at = new Date(job.status?.completionTime ?? job.metadata.creationTimestamp);
     const isRecent = now.getTime() - at.getTime() < LAST_WORDS_MS && !isAhead(at, now);
@@ -127,7 +126,7 @@ export function readJob(
       ...(own.some((pod) => isMisplaced(pod, refusedPods)) && { isMisplaced: true }),
     };
   }
-  const failure = lastFailure(own)?.error.message ?? deathOf(own);
+  const failure = lastFailure(own)?.message ?? deathOf(own);
   if (failure === undefined) return { kind: 'starting' };
   // Kubernetes needs a moment to call the Job failed.
   const isFinal = own.some(isPointless) || own.filter(podEnded).length > (job.spec.backoffLimit ?? 0);
@@ -143,7 +142,7 @@ export function readJob(
   function failureOf(condition: ReturnType<typeof conditionOf>): JobState {
     const failure = lastFailure(own);
     if (failure) {
-      const { code, message, permanent } = failure.error;
+      const { code, message, permanent } = failure;
       return { kind: 'failed', code, message: inShort(message), permanent };
     }
     const why = condition && (condition.message ?? `the Job ended: ${condition.reason ?? 'no reason given'}`);
@@ -249,23 +248,16 @@ function terminated(pod: Live<Pod>) {
   return pod.status?.containerStatuses?.find((container) => container.name === JOB_CONTAINER)?.state?.terminated;
 }
 
-/** The result of the pod that has succeeded. */
-function resultOf(pods: readonly Live<Pod>[]): ArchiveResult | DeleteResult | undefined {
-  for (const pod of pods) {
-    const end = terminated(pod);
-    const outcome = end?.exitCode === 0 ? parseOutcome(end.message) : undefined;
-    if (outcome !== undefined && !isFailure(outcome)) return outcome;
+function findSuccess(verb: Verb | undefined, pods: readonly Live<Pod>[]): Success | undefined {
+  for (const end of pods.map(terminated)) {
+    const result = verb && end?.exitCode === 0 && parseResult(verb, end.message);
+    if (result) return { kind: 'succeeded', verb, result } as Success;
   }
   return undefined;
 }
 
-function lastFailure(pods: readonly Live<Pod>[]): JobFailure | undefined {
-  for (const pod of pods.toReversed()) {
-    const outcome = parseOutcome(terminated(pod)?.message);
-    if (outcome !== undefined && isFailure(outcome)) return outcome;
-  }
-  return undefined;
-}
+const lastFailure = (pods: readonly Live<Pod>[]) =>
+  pods.map((pod) => parseFailure(terminated(pod)?.message)).findLast((failure) => failure !== undefined);
 
 /**
  * Why the process of the last pod ended, if it could not say so itself (killed for memory, an unknown flag). Or why an
@@ -340,6 +332,17 @@ export function expiries(jobs: readonly Live<Job>[], now: Date): ExpireJob[] {
     });
 }
 
-export function argumentsOf({ spec }: Live<Job>): readonly string[] {
-  return findOwn(spec.template?.spec?.containers)?.args ?? [];
+/** Those behind `job`. */
+const readArguments = ({ spec }: Live<Job>) => findOwn(spec.template?.spec?.containers)?.args?.slice(1) ?? [];
+
+export function readVerb(job: Live<Job>): Verb | undefined {
+  const [word] = readArguments(job);
+  return isVerb(word) ? word : undefined;
+}
+
+/** What the Job was asked to do. Undefined if another release has created it, and has asked in other words. */
+export function readRequest<Chosen extends Verb>(job: Live<Job>, verb: Chosen): JobRequest<Chosen> | undefined {
+  // Kubernetes turns each `$$` back into `$`.
+  const request = parseRequest(readArguments(job).map((argument) => argument.replaceAll('$$', '$')));
+  return typeof request === 'object' && request.verb === verb ? (request as JobRequest<Chosen>) : undefined;
 }

@@ -17,7 +17,7 @@ import { deleteCascading } from '../../runtime/writes.ts';
 import type { Dependencies } from '../dependencies.ts';
 import { createJob } from '../scheduling/claim-node.ts';
 import { PodRefusals, withoutPods } from '../scheduling/refused-pods.ts';
-import { argumentsOf, type JobAction, type JobsObserved, lookAgainMs } from './job-state.ts';
+import { type JobAction, type JobsObserved, lookAgainMs, readVerb } from './job-state.ts';
 import { deleteLeftWork } from './left-work.ts';
 
 /** How often a running Job is asked. Its progress changes a status at most this often. */
@@ -89,7 +89,7 @@ export class OwnedJobs<T extends Owner> {
       .filter((job) => controllerOf(job)?.uid === owner.metadata.uid);
     const theirPods = views.pods.byIndex(index, key);
     // Notes are written beside an archive after the work on it has ended.
-    const needed = isDone(owner) ? own.filter((job) => argumentsOf(job)[1] === 'note') : own;
+    const needed = isDone(owner) ? own.filter((job) => readVerb(job) === 'note') : own;
     const lacking = withoutPods(needed, theirPods, owner.status?.completionTime !== undefined);
     return {
       jobs: own,

@@ -1,6 +1,6 @@
 /** Whether a pod is ready, and why it does not run, whatever it is for. */
 
-import { isFailure, parseOutcome } from '../../../archives/contract/job-result.ts';
+import { parseFailure } from '../../../archives/contract/job-result.ts';
 import { type VolumeReport, volumeReportIn } from '../../../base/lineage.ts';
 import { lastLine } from '../../../engines/last-log-line.ts';
 import { memberContainer } from '../../../engines/member-containers.ts';
@@ -84,13 +84,11 @@ export function obstacleOf(pod: Live<Pod>): string | undefined {
     if (reason === undefined || harmless.has(reason)) continue;
     const last = lastState?.terminated;
     const lastWords = lastLine(last?.message).text.trim().slice(0, 500);
-    const failure = parseOutcome(last?.message);
     const cause =
-      failure !== undefined && isFailure(failure)
-        ? failure.error.message
-        : reason === 'CrashLoopBackOff' && last
-          ? `its last run ended with status ${last.exitCode}${lastWords && `: ${lastWords}`}`
-          : message;
+      parseFailure(last?.message)?.message ??
+      (reason === 'CrashLoopBackOff' && last
+        ? `its last run ended with status ${last.exitCode}${lastWords && `: ${lastWords}`}`
+        : message);
     return `pod "${name}" cannot start: ${reason}${cause ? `: ${cause}` : ''}`;
   }
   const unscheduled = findUnschedulable(pod);

@@ -9,7 +9,8 @@ import { findCondition, isTrue } from '../../../api/conditions.ts';
 import { isOpenBao, type Product } from '../../../api/external.ts';
 import { type Sending, targetName } from '../../../api/restore.ts';
 import { timestamp } from '../../../api/timestamp.ts';
-import { type ArchiveResult, NOT_SENT, type ProductComparison } from '../../../archives/contract/job-result.ts';
+import { NOT_SENT } from '../../../archives/contract/job-outcome.ts';
+import type { ArchiveResult, ProductComparison } from '../../../archives/contract/job-result.ts';
 import type { Live, Manifest } from '../../../kube/objects.ts';
 import type { JobManifest } from '../../../kube/shapes.ts';
 import type { RunReason } from '../../resources/conditions/run-reasons.ts';
@@ -30,7 +31,7 @@ import type { SafetyFacts } from '../source/safety-snapshot.ts';
 import { planSafetySnapshot, safetyName, safetyNameOf } from '../source/safety-snapshot.ts';
 import { planSource } from '../source/verifying-archive.ts';
 import { describeKeyringNeeds, describeUnsealing, describeUnusableKeyring } from './keys-advice.ts';
-import { serversJob } from './servers-job.ts';
+import { type ServersTask, serversJob } from './servers-job.ts';
 
 const RECHECK_MS = 1_000;
 /** A user who has just unsealed Vault, or fixed a policy, waits for the next try. */
@@ -97,7 +98,8 @@ function planNextStep(into: Into, now: Date): RestorePlan {
     return planEnd(into, 'Rejected', message, now);
   }
   if (!isTrue(conditions, 'Verified')) return planSource(into, receiverOf(into), now);
-  if (sending === undefined) return runComparison(into, jobNames.look, [], now, (result) => ask(into, result, now));
+  if (sending === undefined)
+    return runComparison(into, jobNames.look, undefined, now, (result) => ask(into, result, now));
   if (sending.step === 'Comparing') return compareAfterSending(into, sending, now);
   if (sending.step === 'Sending') return sendArchive(into, sending, now);
   if (sending.acknowledge !== valueFor(into)) {
@@ -154,7 +156,7 @@ function acquireLock(into: Into, now: Date): RestorePlan | undefined {
 function runComparison(
   into: Into,
   nameOf: (restore: string) => string,
-  args: readonly string[],
+  before: string | undefined,
   now: Date,
   then: (result: ArchiveResult & { readonly comparison: ProductComparison }) => RestorePlan | string,
 ): RestorePlan {
@@ -162,7 +164,7 @@ function runComparison(
   const { sending, startTime } = restore.status ?? {};
   const name = nameOf(restore.metadata.name);
   const [job, state] = currentJob(into, [name], now);
-  const wanted = jobOf(into, name, 'compare', args);
+  const wanted = jobOf(into, name, { verb: 'compare', before });
   const after = sending === undefined ? '' : `${productName} has got the archive, and its data are not compared yet: `;
   const planStop = (reason: RunReason, why: string, lead = after) =>
     planWait(into, reason, `${lead}${why}${sending?.keys ? `. ${sending.keys}` : ''}`, now);
@@ -182,7 +184,7 @@ function runComparison(
     return {
       actions: [...(state.obstacle ? planComparing(state.obstacle).actions : []), ...remedy(job, state, wanted)],
     };
-  const result = state.kind === 'succeeded' && 'comparison' in state.result ? state.result : undefined;
+  const result = state.kind === 'succeeded' && state.verb === 'compare' ? state.result : undefined;
   const failure = state.kind === 'failed' ? state.message : 'the result of the Job was lost';
   const outcome = result?.comparison ? then({ ...result, comparison: result.comparison }) : failure;
   if (typeof outcome !== 'string') return outcome;
@@ -198,7 +200,7 @@ function runComparison(
 }
 
 /** Or why a store keeps it from being made. */
-function jobOf(into: Into, name: string, verb: 'compare' | 'send', args: readonly string[]): JobManifest | string {
+function jobOf(into: Into, name: string, task: ServersTask): JobManifest | string {
   const { restore, cluster, store, safety, safetyStore, settings } = into;
   const archive = restore.status!.archive!;
   const found = storeFor('read', store, { ...restore.metadata, name: archive.storeName ?? '' });
@@ -209,7 +211,7 @@ function jobOf(into: Into, name: string, verb: 'compare' | 'send', args: readonl
     : undefined;
   if (found.reason) return found.message;
   if (other?.reason) return other.message;
-  return serversJob({ name, restore, cluster, verb, args, store: found.store, other: other?.store, settings });
+  return serversJob({ name, restore, cluster, task, store: found.store, other: other?.store, settings });
 }
 
 function startJob(into: Into, job: Manifest, plan: RestorePlan, now: Date): RestorePlan {
@@ -299,7 +301,7 @@ function sendArchive(into: Into, sending: Sending, now: Date): RestorePlan {
     planProgress(into, 'Sending', message, now, { sending: { ...sending, job: job?.metadata.uid } });
   if (!job || !state) {
     if (sending.job !== undefined) return beginComparing('the Job that sent the archive was deleted');
-    const wanted = jobOf(into, name, 'send', sending.force ? ['--force'] : []);
+    const wanted = jobOf(into, name, { verb: 'send', force: sending.force || undefined });
     return typeof wanted === 'string'
       ? planWait(into, 'StoreNotReady', wanted, now)
       : startJob(into, wanted, { actions: [] }, now);
@@ -343,7 +345,7 @@ function compareAfterSending(into: Into, { failure }: Sending, now: Date): Resto
       `${productName} may have the archive, but its data cannot be compared: ${before} was deleted`,
       now,
     );
-  return runComparison(into, jobNames.compare, [`--before=${key}`], now, ({ comparison }) => {
+  return runComparison(into, jobNames.compare, key, now, ({ comparison }) => {
     const { entries: all, missing, newer, isApplied, isProven = true, isPartial, keyring, behind = [] } = comparison;
     if (!isApplied) {
       const message = `${productName} still has data of before the restore: ${failure ?? 'the log of its leader says why'}. ${before} has these data`;

@@ -4,7 +4,7 @@ import { findCondition, isTrue } from '../../../api/conditions.ts';
 import type { PutBack } from '../../../api/put-back.ts';
 import { storeNameIn, storeNameOf } from '../../../api/restore.ts';
 import { timestamp } from '../../../api/timestamp.ts';
-import { isPutBackResult, type PutBackResult } from '../../../archives/contract/job-result.ts';
+import type { PutBackResult } from '../../../archives/contract/job-result.ts';
 import { currentJob, expiries, remedy } from '../../resources/jobs/job-state.ts';
 import { formatRestoreQuestion, parseQuestionFacts } from '../../resources/replacement/question.ts';
 import { hashOf } from '../../runtime/manifests.ts';
@@ -79,7 +79,7 @@ export function makePreview(context: PutBackContext, putBack: PutBack, now: Date
     case 'ending':
       return { actions: [], requeueAfterMs: PUT_BACK_RECHECK_MS };
     case 'succeeded':
-      return isPutBackResult(state.result)
+      return state.verb === 'put-back'
         ? ask(context, { ...putBack, job: name }, state.result, now)
         : giveUp(context, 'Failed', 'the Job left the result of another task', now);
     case 'lost':

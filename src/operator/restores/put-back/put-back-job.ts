@@ -2,20 +2,21 @@
 
 import { engineOf, isExternal } from '../../../api/cluster.ts';
 import { isTrue } from '../../../api/conditions.ts';
+import type { EngineType } from '../../../api/engine.ts';
 import type { PutBack } from '../../../api/put-back.ts';
 import { baseKeyOf, otherNamespaceOf, type RaftRestore } from '../../../api/restore.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
-import { changesFlag, checksumFlag, keyFlag, literal, timesFlag } from '../../../engines/member-containers.ts';
+import type { RequestOf } from '../../../archives/contract/job-requests.ts';
 import { type Live, ownedBy } from '../../../kube/objects.ts';
 import type { JobManifest } from '../../../kube/shapes.ts';
 import { clientUrls } from '../../resources/clients/client-urls.ts';
-import { jobManifest } from '../../resources/jobs/job-manifest.ts';
+import { jobManifest, packTimes } from '../../resources/jobs/job-manifest.ts';
 import { RESTORE } from '../../resources/labels.ts';
 import { jobNames } from '../../resources/names.ts';
 import { isReadable } from '../../resources/stores/store-readiness.ts';
 import type { Archive } from '../restore-types.ts';
 import { asideToRead } from '../source/named-archive.ts';
-import { historyFlags, momentFlag, prefixFlag } from '../source/source-jobs.ts';
+import { describeHints, prefixOf, toMoment } from '../source/source-jobs.ts';
 import { isWriting } from './put-back-status.ts';
 import type { PutBackContext } from './put-back-types.ts';
 
@@ -42,17 +43,16 @@ export function putBackJob(context: PutBackContext, putBack: PutBack, source: St
     cluster: cluster.metadata.name,
     component: 'restore',
     labels: { [RESTORE]: restore.metadata.name },
-    verb: 'put-back',
-    args: [
-      `--endpoints=${endpoints.join(',')}`,
-      `--engine=${engineOf(cluster)}`,
-      literal(`--selection=${formatSelection(restore, putBack)}`),
-      ...sourceFlags(context, source?.archive),
-      ...(period ? [`--until=${period.readUntil}`] : []),
-      ...(undoBase === undefined ? [] : [`--undo=${undoBase}`]),
-      ...(before ? [literal(`--before=${before.archive.key}`)] : []),
-      ...(isWriting(putBack) ? [`--acknowledge=${plan}`, `--base=${base}`] : []),
-    ],
+    request: {
+      verb: 'put-back',
+      endpoints,
+      engine: engineOf(cluster) as EngineType,
+      selection: toSelection(restore, putBack),
+      ...describeSource(context, source?.archive, period?.readUntil),
+      readUntil: period?.readUntil,
+      undo: undoBase === undefined ? undefined : { base: undoBase, safetyKey: before?.archive.key },
+      acknowledge: isWriting(putBack) ? { plan: plan!, base: base! } : undefined,
+    },
     store: store?.spec,
     storeName: store?.metadata.name,
     source: source?.store.metadata.name === store?.metadata.name ? undefined : source?.store.spec,
@@ -63,31 +63,34 @@ export function putBackJob(context: PutBackContext, putBack: PutBack, source: St
   });
 }
 
-function formatSelection({ spec: { target } }: RaftRestore, { period }: PutBack): string {
+function toSelection({ spec: { target } }: RaftRestore, { period }: PutBack): RequestOf<'put-back'>['selection'] {
   if (target.keys) {
     const { prefix, names, mode } = target.keys;
-    return JSON.stringify({ keys: { prefix, names, mode } });
+    return { keys: { prefix, names, mode } };
   }
   const { clusterName: _, ...objects } = target.objects!;
-  return JSON.stringify({ objects: { ...objects, ...(period && { deletedUntilRevision: period.until }) } });
+  return { objects: { ...objects, ...(period && { deletedUntilRevision: period.until }) } };
 }
 
 /** Once a Job has found the archive and the revision, all later ones read exactly these. */
-function sourceFlags(context: PutBackContext, archive: Archive | undefined): string[] {
+function describeSource(
+  context: PutBackContext,
+  archive: Archive | undefined,
+  readUntil: number | undefined,
+): Partial<RequestOf<'put-back'>> {
   const { restore, cluster, revisions } = context;
   const { moment } = restore.spec.source;
   const found = restore.status?.moment;
   const key = baseKeyOf(archive);
+  const changes = archive?.changes && { folder: archive.changes.folder, until: readUntil ?? found!.revision };
   const where =
     key !== undefined
-      ? [keyFlag(key), ...checksumFlag(archive?.checksum), ...changesFlag(archive?.changes?.folder)]
-      : archive && moment
-        ? [prefixFlag(restore, moment), ...historyFlags(context)]
-        : [];
-  if (found) return [...where, `--revision=${found.revision}`];
-  if (!moment || restore.status?.putBack?.olderSnapshot) return where;
+      ? { archive: { key, checksum: archive?.checksum, changes } }
+      : archive && moment && { prefix: prefixOf(restore, moment), hints: describeHints(context) };
+  if (found) return { ...where, moment: { kind: 'revision', revision: found.revision } };
+  if (!moment || restore.status?.putBack?.olderSnapshot) return { ...where };
   const isOwnPast = moment.clusterName === cluster.metadata.name && otherNamespaceOf(restore) === undefined;
-  return [...where, momentFlag(moment), ...(isOwnPast ? timesFlag(revisions) : [])];
+  return { ...where, moment: toMoment(moment), times: isOwnPast ? packTimes(revisions) : undefined };
 }
 
 /** Without it, an undo still works while the members have the history. */

@@ -5,7 +5,7 @@
 
 import type { PutBack } from '../../../api/put-back.ts';
 import { timestamp } from '../../../api/timestamp.ts';
-import { isPutBackResult, type PutBackResult } from '../../../archives/contract/job-result.ts';
+import type { PutBackResult } from '../../../archives/contract/job-result.ts';
 import { currentJob, remedy } from '../../resources/jobs/job-state.ts';
 import { PUT_BACK_START_MS } from '../../resources/replacement/deadlines.ts';
 import { holdsLock, lockedAgainst, takeLock } from '../../resources/replacement/lock.ts';
@@ -37,7 +37,7 @@ const PAUSE_MS = 30_000;
 export function writePlan(context: PutBackContext, putBack: PutBack, now: Date): RestorePlan {
   const { restore, cluster, progress } = context;
   const [job, state] = currentJob(context, [nameJob(restore, putBack)], now);
-  if (state?.kind === 'succeeded' && isPutBackResult(state.result))
+  if (state?.kind === 'succeeded' && state.verb === 'put-back')
     return (state.result.putBack.written ? complete : ask)(context, putBack, state.result, now);
   if (state?.kind === 'ending') return { actions: [], requeueAfterMs: PUT_BACK_RECHECK_MS };
   const isDeleted = restore.metadata.deletionTimestamp !== undefined;

@@ -12,7 +12,8 @@ import {
   storeNameOf,
 } from '../../../api/restore.ts';
 import type { RaftSnapshotStore } from '../../../api/store.ts';
-import { type ArchiveResult, isArchiveResult, type JobProgress } from '../../../archives/contract/job-result.ts';
+import { isArchiveResult } from '../../../archives/contract/job-outcome.ts';
+import type { ArchiveResult, JobProgress } from '../../../archives/contract/job-result.ts';
 import { OUTVOTED_WORDS } from '../../../archives/stores/judge-use.ts';
 import { type Live, ownedBy } from '../../../kube/objects.ts';
 import type { JobManifest } from '../../../kube/shapes.ts';
@@ -129,7 +130,7 @@ export function planVerification(
           state.result,
           now,
         );
-      if (observed.restore.spec.source.newest && state.result.key === '') {
+      if (observed.restore.spec.source.newest && state.verb === 'find') {
         const wanted = describeWanted(observed.restore.spec.source.newest, archive.storeName);
         const { notes = [] } = state.result;
         const why = notes.length === 0 ? '' : `: ${notes.join('; ')}`;

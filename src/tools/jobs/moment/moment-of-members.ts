@@ -15,15 +15,13 @@ import {
   narrowMoment,
 } from '../../../archives/moments/find-moment.ts';
 import type { StateHistory } from '../../../archives/state/state-history.ts';
-import { joinTimes, type RevisionTimes } from '../../../base/revision-times.ts';
+import { decodeTimes, joinTimes, type RevisionTimes } from '../../../base/revision-times.ts';
 import { readEndpoints } from '../../../engines/endpoints.ts';
 import type { Engine } from '../../../engines/engine.ts';
 import { type MemberState, openMemberState } from '../../../engines/member-state.ts';
 import { openEngine } from '../../../engines/register.ts';
-import type { Job } from '../job.ts';
-import { parseAside, parseTimes } from '../job-flags.ts';
+import type { Job, JobOf } from '../job.ts';
 import { type AsideState, openAside } from './moment-aside.ts';
-import { parseMoment } from './moment-flags.ts';
 
 /** A history that has the moment. The caller closes it. */
 export interface OpenedMoment extends FoundRevision {
@@ -34,7 +32,7 @@ export interface OpenedMoment extends FoundRevision {
   close(): Promise<void>;
 }
 
-export async function findMomentInMembers(job: Job): Promise<MomentResult> {
+export async function findMomentInMembers(job: JobOf<'moment'>): Promise<MomentResult> {
   job.tracker.at('Verifying', 0);
   const opened = await openMomentInMembers(job, findRevision);
   const { lineage } = opened;
@@ -52,22 +50,25 @@ async function examineMoment(opened: OpenedMoment, { signal, tracker }: Job): Pr
   return { ...facts, stateBytes: revision < history.newest ? await history.measureAt?.(revision, signal) : undefined };
 }
 
-export async function openMomentInMembers(job: Job, find: typeof findRevision): Promise<OpenedMoment> {
-  const { given, signal } = job;
-  const moment = parseMoment(given);
-  const engine = openEngine(given.engine ?? 'Embedded');
+export async function openMomentInMembers(
+  job: JobOf<'moment' | 'put-back'>,
+  find: typeof findRevision,
+): Promise<OpenedMoment> {
+  const { request, signal } = job;
+  const { moment = { kind: 'last' }, aside: { lineages = [], volume = '' } = {} } = request;
+  const engine = openEngine(request.engine ?? 'Embedded');
   const state = await askMembers(engine, job).finally(() => engine.close());
   // Revisions rise from one lineage to the next, so the samples of all lineages form one series.
-  const times = joinTimes([...parseTimes(given), state.reached], state.history.newest);
+  const times = joinTimes([...decodeTimes(request.times), state.reached], state.history.newest);
   const search = new Search(moment, times, find, signal);
   const present = await search.lookIn(state, 'The members have');
   if (present) return present;
 
-  for (const lineage of parseAside(given)) {
+  for (const lineage of lineages) {
     const name = `Lineage ${lineage}, which is kept aside,`;
     let aside: AsideState;
     try {
-      aside = await openAside(engine.type, given.volume ?? '', lineage);
+      aside = await openAside(engine.type, volume, lineage);
     } catch (error) {
       signal.throwIfAborted();
       search.noteUnreadable(`${name} cannot be read on this member's volume: ${(error as Error).message}`);
@@ -79,14 +80,16 @@ export async function openMomentInMembers(job: Job, find: typeof findRevision): 
   throw search.refusal;
 }
 
-async function askMembers(engine: Engine, { given, signal, log, tracker }: Job): Promise<MemberState> {
-  const endpoints = await readEndpoints(given);
+async function askMembers(
+  engine: Engine,
+  { request, signal, log, tracker }: JobOf<'moment' | 'put-back'>,
+): Promise<MemberState> {
+  const endpoints = await readEndpoints({ endpoints: [], ...request });
   const onNext = (error: Error) => log.warn('a member gave no snapshot: the next one is asked', { error });
   return openMemberState(engine, endpoints, { signal, onNext, onSpooled: tracker.onRead });
 }
 
 const toMomentResult = (facts: MomentFacts, note: string): MomentResult => ({
-  key: '',
   ...facts,
   notes: [note, ...(facts.notes ?? [])],
 });

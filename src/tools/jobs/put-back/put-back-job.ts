@@ -8,29 +8,29 @@ import { listChecked, listPlanned, listWritten, logNames } from '../../put-back/
 import { openWay } from '../../put-back/open-way.ts';
 import { planPutBack, writePutBack } from '../../put-back/put-back.ts';
 import type { PutBackWay } from '../../put-back/put-back-way.ts';
-import { parseSelection } from '../../put-back/selection.ts';
-import type { Job } from '../job.ts';
+import { expectSelection } from '../../put-back/selection.ts';
+import type { JobOf } from '../job.ts';
 import { toPutBackResult } from './put-back-result.ts';
 import { openSafetySnapshot, openSource, type SourceRequest } from './put-back-source.ts';
 
-export async function runPutBack(job: Job): Promise<PutBackResult> {
-  const { given, signal, tracker } = job;
-  const selection = parseSelection(given.selection ?? '');
+export async function runPutBack(job: JobOf<'put-back'>): Promise<PutBackResult> {
+  const { request, signal, tracker } = job;
+  const selection = expectSelection(request.selection);
   let safety: OpenedHistory | undefined;
   const openSafety = async (key: string) => {
     safety ??= await openSafetySnapshot(job, key);
     return safety.history;
   };
-  const { before } = given;
-  const undo: Undo | undefined =
-    given.undo === undefined
-      ? undefined
-      : { base: Number(given.undo), openSafety: before === undefined ? undefined : () => openSafety(before) };
+  const { safetyKey } = request.undo ?? {};
+  const undo: Undo | undefined = request.undo && {
+    base: request.undo.base,
+    openSafety: safetyKey === undefined ? undefined : () => openSafety(safetyKey),
+  };
   const way = await openWay(selection, signal, undo);
-  const engine = openEngine(given.engine ?? 'Embedded');
+  const engine = openEngine(request.engine ?? 'Embedded');
   tracker.at('Planning', 0);
   try {
-    return await planAndWrite(way, { job, selection, live: engine.keys(await readEndpoints(given), { signal }) });
+    return await planAndWrite(way, { job, selection, live: engine.keys(await readEndpoints(request), { signal }) });
   } finally {
     engine.close();
     await safety?.close();
@@ -39,19 +39,21 @@ export async function runPutBack(job: Job): Promise<PutBackResult> {
 
 async function planAndWrite(way: PutBackWay, request: SourceRequest): Promise<PutBackResult> {
   const { job, live } = request;
-  const { given, env, signal, tracker, log } = job;
+  const { env, signal, tracker, log } = job;
+  const { readUntil, acknowledge } = job.request;
+  const checkAfter = env['RAFTSMAN_CHECK_AFTER_MS'];
   const source = await openSource(request);
   try {
-    const planned = await planPutBack(way, { ...source, readUntil: toNumber(given.until) }, live, toNumber(given.base));
+    const planned = await planPutBack(way, { ...source, readUntil }, live, acknowledge?.base);
     const { preview } = planned.plan;
-    if (planned.hash !== given.acknowledge) {
+    if (planned.hash !== acknowledge?.plan) {
       logNames(log, listPlanned(preview));
       return toPutBackResult(source, planned);
     }
     tracker.at('Writing', 0, preview.comesBack.length);
     const done = await writePutBack(way, planned, live, {
       signal,
-      checkAfterMs: toNumber(env['RAFTSMAN_CHECK_AFTER_MS']),
+      checkAfterMs: checkAfter === undefined ? undefined : Number(checkAfter),
       onProgress: (count, total) => tracker.at('Writing', count, total),
       onWritten(written) {
         tracker.at('Checking', preview.comesBack.length, preview.comesBack.length);
@@ -64,5 +66,3 @@ async function planAndWrite(way: PutBackWay, request: SourceRequest): Promise<Pu
     await source.close();
   }
 }
-
-const toNumber = (text: string | undefined): number | undefined => (text === undefined ? undefined : Number(text));

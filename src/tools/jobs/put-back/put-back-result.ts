@@ -1,6 +1,7 @@
 /** The result of `raftsman job put-back`. It fits into a termination message, whatever was selected. */
 
-import { type PutBackResult, terminationMessageLimit } from '../../../archives/contract/job-result.ts';
+import { terminationMessageLimit } from '../../../archives/contract/job-outcome.ts';
+import type { PutBackResult } from '../../../archives/contract/job-result.ts';
 import { firstSeen } from '../../../base/revision-times.ts';
 import { countDone, countPreview } from '../../put-back/preview-counts.ts';
 import type { Done, Planned } from '../../put-back/put-back.ts';

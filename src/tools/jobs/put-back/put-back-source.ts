@@ -27,14 +27,13 @@ import { readKeysAt } from '../../../archives/state/records-at.ts';
 import type { ChangeHistory, StateHistory } from '../../../archives/state/state-history.ts';
 import { readWarnings } from '../../../archives/stores/archive-facts.ts';
 import { environmentOf, type StorePart } from '../../../archives/stores/source-and-target.ts';
+import { decodeTimes } from '../../../base/revision-times.ts';
 import type { LiveKeys } from '../../../engines/live-keys.ts';
 import { PutBackError } from '../../put-back/put-back-way.ts';
 import { formatReplace } from '../../put-back/replace-command.ts';
 import { findDeletionsEnd, type PutBackSelection } from '../../put-back/selection.ts';
-import { type ArchiveWork, type Job, withStore } from '../job.ts';
-import { parseTimes } from '../job-flags.ts';
+import { type ArchiveWork, type Job, type JobOf, withStore } from '../job.ts';
 import { findApplied } from '../moment/applied-changes.ts';
-import { parseHints, parseMoment } from '../moment/moment-flags.ts';
 import { type OpenedMoment, openMomentInMembers } from '../moment/moment-of-members.ts';
 import { withNearKeys } from './suggest-keys.ts';
 
@@ -44,16 +43,18 @@ export interface PutBackSource extends OpenedMoment {
 }
 
 export interface SourceRequest {
-  readonly job: Job;
+  readonly job: JobOf<'put-back'>;
   readonly selection: PutBackSelection;
   readonly live: LiveKeys;
 }
 
 export async function openSource(request: SourceRequest): Promise<PutBackSource> {
   const { job } = request;
-  const { key, changes: folder, revision, until = revision, prefix, before } = job.given;
-  const changes = folder === undefined ? undefined : { folder, until: Number(until) };
-  if (key !== undefined) return inStore(job, 'source', (work) => openNamed(request, work, { objects: [key], changes }));
+  const { archive, prefix, undo: { safetyKey: before } = {} } = job.request;
+  if (archive)
+    return inStore(job, 'source', (work) =>
+      openNamed(request, work, { objects: [archive.key], changes: archive.changes }),
+    );
   if (prefix !== undefined) return inStore(job, 'source', (work) => openAmongArchives(request, work, prefix));
   try {
     return await openMomentInMembers(job, async (history, times, moment, signal) =>
@@ -88,7 +89,7 @@ function toOptions({ keys, signal, tracker }: ArchiveWork): HistoryOptions {
 
 async function openNamed(request: SourceRequest, work: ArchiveWork, plan: MomentPlan): Promise<PutBackSource> {
   const [key] = plan.objects;
-  const moment = parseMoment(request.job.given);
+  const { moment = { kind: 'last' } } = request.job.request;
   const source = await openPlan(request, work, plan, moment).catch(async (error: unknown) => {
     throw await withNearKeys(error, work.store, key, work.signal);
   });
@@ -98,9 +99,9 @@ async function openNamed(request: SourceRequest, work: ArchiveWork, plan: Moment
 }
 
 async function openAmongArchives(request: SourceRequest, work: ArchiveWork, prefix: string): Promise<PutBackSource> {
-  const { given } = request.job;
-  const archives = { ...work, prefix, ...parseHints(given) };
-  const { found, refusals, warnings } = await tryPlans(archives, parseMoment(given), async (plan, moment) => {
+  const { hints, moment: wanted = { kind: 'last' } } = request.job.request;
+  const archives = { ...work, prefix, ...hints };
+  const { found, refusals, warnings } = await tryPlans(archives, wanted, async (plan, moment) => {
     const end = findDeletionsEnd(request.selection.objects);
     const longer = end && (await extendPlan(work.store, prefix, plan, end, work));
     const source = await openPlan(request, work, plan, moment);
@@ -132,11 +133,11 @@ async function openPlan(
   timesFor = typed,
 ): Promise<PutBackSource | ArchiveError> {
   const { job, live } = request;
-  const { given, signal } = job;
+  const { signal } = job;
   const [key] = plan.objects;
   let refusal: ArchiveError | undefined;
   const resolve = async ({ history, summary, changes }: OpenedHistory): Promise<Moment> => {
-    expectArchive(summary, { checksum: given.checksum });
+    expectArchive(summary, { checksum: job.request.archive?.checksum });
     const moment = await resolveName(typed, history, request);
     if (moment.kind !== 'beforeDeletion' || !(await isDeletedSince(moment.key, history, live, signal))) return moment;
     refusal = momentMissing(
@@ -153,7 +154,7 @@ async function openPlan(
     opened = await openMoment(work.store, plan, typed, {
       ...toOptions(work),
       timesFor,
-      seen: parseTimes(given),
+      seen: decodeTimes(job.request.times),
       also,
       resolve,
     });
@@ -228,7 +229,7 @@ async function expectDeleted(
   typed: string,
   { key, resource, namespace }: FoundObject,
   history: ChangeHistory,
-  { job: { given, signal }, live, selection }: SourceRequest,
+  { job: { request, signal }, live, selection }: SourceRequest,
 ): Promise<void> {
   const { names, etcdPrefix } = selection.objects!;
   if (resource === namespaceResource || resource === crdResource || names?.join() !== typed) return;
@@ -236,9 +237,10 @@ async function expectDeleted(
   for await (const { value, version, modRevision } of live.read({ key })) {
     if (classifyValue(value) === 'terminating') return;
     const isInMembers = version > 1 && modRevision > history.oldest;
-    const tls = given.endpoints?.includes('https:') ? ' --tls-dir FOLDER' : '';
+    const endpoints = request.endpoints.join();
+    const tls = endpoints.includes('https:') ? ' --tls-dir FOLDER' : '';
     const words = [
-      isInMembers ? `--endpoints ${given.endpoints}${tls}` : '--store STORE.yaml --cluster NAMESPACE/CLUSTER',
+      isInMembers ? `--endpoints ${endpoints}${tls}` : '--store STORE.yaml --cluster NAMESPACE/CLUSTER',
       typed,
       namespace && `--in ${namespace}`,
       etcdPrefix && `--etcd-prefix ${etcdPrefix}`,

@@ -1,7 +1,7 @@
 /** `raftsman job check`: tests whether the store exists, accepts the credentials and takes archives. */
 
 import { addEarlierChanges } from '../../../archives/changes/earlier-changes.ts';
-import type { DeleteResult } from '../../../archives/contract/job-result.ts';
+import type { JobResult } from '../../../archives/contract/job-result.ts';
 import type { ExpectedArchive } from '../../../archives/stores/archive-presence.ts';
 import { tryKeys } from '../../../archives/stores/key-trial.ts';
 import { measureChanges, takeInventory } from '../../../archives/stores/namespace-contents.ts';
@@ -21,35 +21,33 @@ import type { Log } from '../../../base/log.ts';
 import { type ArchiveWork, type RunVerb, withStore } from '../job.ts';
 import { packingFrom } from '../store-from-env.ts';
 
-export const run: RunVerb = (job) =>
+export const run: RunVerb<'check'> = (job) =>
   withStore(job, async (work) => {
-    const { given, env, log } = job;
-    const { prefix = '' } = given;
-    const archives = unpackKeys(given.archives ?? '');
+    const { request, env, log } = job;
+    const { prefix = '', earlier, recent, tryKeys: keyQuestion } = request;
+    const archives = unpackKeys(request.archives ?? '');
     const lacksKey = await packingFrom(env).then(
       () => undefined,
       (error: Error) => `spec.encryption: ${error.message}`,
     );
-    const keyTrial = given['try-keys'] && (await tryUnread(work, archives, unpackChoice(archives, given.tried ?? '')));
+    const keyTrial = keyQuestion && (await tryUnread(work, archives, unpackChoice(archives, keyQuestion.tried ?? '')));
     if (lacksKey !== undefined) {
-      if (keyTrial) return { key: '', keyTrial, lacksKey };
+      if (keyTrial) return { keyTrial, lacksKey };
       throw new StoreError('STORE_KEY_ABSENT', lacksKey);
     }
-    const sizes = unpackSizes(given.sizes ?? '');
-    const store = given['recent-of'];
-    const since = timeOf(given['recent-since']);
+    const sizes = unpackSizes(request.sizes ?? '');
     const result = await check({
       ...work,
       prefix,
       expected: archives.map((key, at) => ({ key, sizeBytes: sizes[at] })),
-      before: timeOf(given['earlier-than']),
-      oldest: given.oldest === undefined ? undefined : Number(given.oldest),
-      storeCreatedAt: timeOf(given['created-at']),
-      recent: store !== undefined && since ? { store, since } : undefined,
-      keyTrial: keyTrial || undefined,
+      before: timeOf(earlier?.than),
+      oldest: earlier?.oldest,
+      storeCreatedAt: timeOf(request.createdAt),
+      recent: recent && { ...recent, since: new Date(recent.since) },
+      keyTrial,
       log,
     });
-    const trial = given.trial && (await tryStore(work.store, prefix.replace(/\/$/, ''), given.trial, work.signal));
+    const trial = request.trial && (await tryStore(work.store, prefix.replace(/\/$/, ''), request.trial, work.signal));
     return trial ? { ...result, trial } : result;
   });
 
@@ -78,7 +76,7 @@ interface CheckWork extends Omit<ArchiveWork, 'key'> {
 }
 
 /** `notes`: what will not work. */
-async function check(work: CheckWork): Promise<DeleteResult> {
+async function check(work: CheckWork): Promise<JobResult<'check'>> {
   const { store, prefix, keyTrial, tracker, signal, log } = work;
   tracker.at('Checking', 0);
   const notes = await store.check({ signal, within: prefix, first: true, write: true, thorough: true });
@@ -87,13 +85,13 @@ async function check(work: CheckWork): Promise<DeleteResult> {
         log.warn('the store can be used, but its archives cannot be counted', { error });
       })
     : undefined;
-  return { key: '', ...(notes.length === 0 ? {} : { notes }), ...counted, ...(keyTrial && { keyTrial }) };
+  return { ...(notes.length === 0 ? {} : { notes }), ...counted, ...(keyTrial && { keyTrial }) };
 }
 
 async function count(
   { store, expected, before, oldest, storeCreatedAt, recent, keyTrial = '', signal }: CheckWork,
   namespace: string,
-): Promise<Pick<DeleteResult, 'contents' | 'presence'>> {
+): Promise<Pick<JobResult<'check'>, 'contents' | 'presence'>> {
   const found = await takeInventory(store, namespace, expected, { before, storeCreatedAt, recent, signal });
   const presence = expected.length === 0 ? undefined : packPresence(found.presence);
   if (found.contents === undefined) return { presence };

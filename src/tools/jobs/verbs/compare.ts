@@ -1,5 +1,7 @@
 /** `raftsman job compare`: compares an archive with the data that the servers of Vault, Nomad or Consul have. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { MemberAccess } from '../../../archives/contract/job-requests.ts';
 import type { ArchiveResult, KeyringComparison, ProductComparison } from '../../../archives/contract/job-result.ts';
 import { EntrySet } from '../../../archives/format/products/entry-set.ts';
 import { weighEvidence } from '../../../archives/format/products/restore-evidence.ts';
@@ -13,7 +15,6 @@ import { archiveOfServers } from '../../../engines/products/sent-archive.ts';
 import { type Servers, serves } from '../../../engines/products/servers.ts';
 import { toArchiveResult } from '../archive-result.ts';
 import type { ArchiveWork, RunVerb } from '../job.ts';
-import type { JobFlags } from '../job-flags.ts';
 import {
   compareEntries,
   lacksSeal,
@@ -24,11 +25,11 @@ import {
   withServers,
 } from '../product-work.ts';
 
-/** The archive of `--before` may be in another store, which is then the target. */
-export const run: RunVerb = (job) =>
+/** The archive `before` may be in another store, which is then the target. */
+export const run: RunVerb<'compare'> = (job) =>
   withProductStores(job, (work, { store, keys }) => {
-    const { before } = job.given;
-    return compare(work, job.given, before === undefined ? undefined : { store, key: before, keys });
+    const { before } = job.request;
+    return compare(work, job.request, before === undefined ? undefined : { store, key: before, keys });
   });
 
 /** How long servers may take to apply an archive that their leader has taken. */
@@ -37,10 +38,10 @@ const APPLY_MS = 40_000;
 const LOOK_MS = 3_000;
 
 /** `before`: the archive of what the cluster held before this one was sent to it. */
-function compare(work: ProductWork, given: JobFlags, before?: Pick<ArchiveWork, 'store' | 'key' | 'keys'>) {
+function compare(work: ProductWork, access: MemberAccess, before?: Pick<ArchiveWork, 'store' | 'key' | 'keys'>) {
   const { key, signal, log, expected } = work;
   const { engine } = expected;
-  return withServers(engine, given, async (servers): Promise<ArchiveResult> => {
+  return withServers(engine, access, async (servers): Promise<ArchiveResult> => {
     const wanted = new EntrySet();
     const old = new EntrySet();
     const archive = await readExpected(work, { onEntry: wanted.add });
@@ -68,7 +69,7 @@ function compare(work: ProductWork, given: JobFlags, before?: Pick<ArchiveWork, 
         return { ...toArchiveResult(key, archive), comparison: { ...comparison, ...(lack && { lack }) } };
       }
       const { isApplied, isProven } = weighEvidence(wanted, old, entries);
-      const answer = isApplied && keyring ? await askServers(given, url, keyring, signal) : undefined;
+      const answer = isApplied && keyring ? await askServers(access, url, keyring, signal) : undefined;
       // Nomad unwraps its keys after it has answered.
       if ((!isApplied || answer === 'Unusable') && performance.now() < end) continue;
       const behind = isApplied && url ? await awaitFollowers(servers, url, Number(now.meta.index), end, signal) : [];
@@ -87,9 +88,9 @@ function compareKeyrings({ kms, keyIds, isInKeystore }: Keyring, present: Keyrin
   };
 }
 
-async function askServers(given: JobFlags, url: string | undefined, keyring: Keyring, signal: AbortSignal) {
+async function askServers(access: MemberAccess, url: string | undefined, keyring: Keyring, signal: AbortSignal) {
   if (url === undefined) throw new EngineError('ENGINE_UNAVAILABLE', 'Nomad has lost its leader meanwhile');
-  const connections = new Connections(accessIn(await givenIn(given['credentials-dir']), given['server-name']).tls);
+  const connections = new Connections(accessIn(await givenIn(access.credentialsDirs), access.serverName).tls);
   return askAboutKeyring(connections, url, keyring, signal).finally(() => connections.close());
 }
 

@@ -12,7 +12,7 @@ import { expectStored } from '../../../archives/stores/expect-stored.ts';
 import { environmentOf } from '../../../archives/stores/source-and-target.ts';
 import type { Store } from '../../../archives/stores/store.ts';
 import { type ArchiveWork, type RunVerb, withStore } from '../job.ts';
-import { noteFacts, readDescent, readRecord, withNoted } from '../note-facts.ts';
+import { noteFacts, readDescent, toRecordFacts, withNoted } from '../note-facts.ts';
 import { packingFrom } from '../store-from-env.ts';
 import { verifyStored } from '../verify-stored.ts';
 import { writeOnce } from '../write-once.ts';
@@ -28,20 +28,20 @@ export interface CopyWork extends ArchiveWork {
   readonly expected: Expectation & { readonly sizeBytes?: number };
 }
 
-export const run: RunVerb = (job) => {
-  const { given, env, log } = job;
-  const { from = '', checksum, size } = given;
+export const run: RunVerb<'copy'> = (job) => {
+  const { request, env, log } = job;
+  const { from, checksum, sizeBytes, record } = request;
   const sourceEnv = environmentOf(env, 'source');
   const targetEnv = environmentOf(env, 'target');
   return withStore({ ...job, env: targetEnv }, (target) =>
     withStore({ ...job, env: sourceEnv }, async (source) => {
-      const expected = { checksum, sizeBytes: size === undefined ? undefined : Number(size) };
+      const expected = { checksum, sizeBytes };
       const { key: sealWith } = await packingFrom(targetEnv);
       const copied = await copy({ ...target, source: source.store, sourceKeys: source.keys, from, expected, sealWith });
       const result = await withNoted(source, copied, from);
       await noteFacts(target, result, log, {
         ...(await readDescent(source, from)),
-        ...readRecord(given.record, result),
+        ...toRecordFacts(record, result),
       });
       return result;
     }),

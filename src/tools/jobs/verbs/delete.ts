@@ -4,11 +4,11 @@
 import { deleteFacts, readFactsOfKey } from '../../../archives/stores/archive-facts.ts';
 import { type RunVerb, withStore } from '../job.ts';
 
-export const run: RunVerb = (job) =>
+export const run: RunVerb<'delete'> = (job) =>
   withStore(job, async ({ store, key, tracker, signal }) => {
     tracker.at('Deleting', 0);
     // A RaftSnapshot that was restored to an earlier time does not know what a user has decided since.
-    if (job.given['also-kept'] !== true && (await readFactsOfKey(store, key, { signal }))?.kept) {
+    if (!job.request.alsoKept && (await readFactsOfKey(store, key, { signal }))?.kept) {
       job.log.info('the archive stays: a user has chosen to keep it', { key });
       return { key };
     }

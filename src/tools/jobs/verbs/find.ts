@@ -1,25 +1,22 @@
 /** `raftsman job find`: finds an archive by the name of its snapshot, or the newest good one of a cluster. */
 
-import type { ArchiveResult, DeleteResult } from '../../../archives/contract/job-result.ts';
+import type { ArchiveResult, NoArchive } from '../../../archives/contract/job-result.ts';
 import type { Expectation } from '../../../archives/format/check.ts';
 import { ArchiveError } from '../../../archives/format/types.ts';
 import { timeOf } from '../../../archives/stores/parse-answers.ts';
 import { findOnlyNamed } from '../archives-by-name.ts';
 import { withHighestRevision } from '../highest-revision.ts';
-import { type ArchiveWork, parseEngine, type RunVerb, withStore } from '../job.ts';
-import { parseHints } from '../moment/moment-flags.ts';
+import { type ArchiveWork, type RunVerb, withStore } from '../job.ts';
 import { findNewest } from '../newest-archive.ts';
 import { withNoted } from '../note-facts.ts';
 import { verifyStored } from '../verify-stored.ts';
 
-export const run: RunVerb = (job) => {
-  const { given, log } = job;
-  const { prefix = '', proven = false } = given;
-  const engine = given.engine === undefined ? undefined : parseEngine(given);
-  const notAfter = timeOf(given['not-after']);
+export const run: RunVerb<'find'> = (job) => {
+  const { prefix, engine, newest } = job.request;
+  const { notAfter, proven = false, hints } = newest ?? {};
   return withStore(job, async (work) => {
-    const result = await (given.newest === true
-      ? findNewest(work, { prefix, engine, notAfter, proven, ...parseHints(given) }, log)
+    const result = await (newest
+      ? findNewest(work, { prefix, engine, notAfter: timeOf(notAfter), proven, ...hints }, job.log)
       : findByName({ ...work, prefix, expected: { engine } }));
     return withHighestRevision(job, work, await withNoted(work, result));
   });
@@ -28,7 +25,7 @@ export const run: RunVerb = (job) => {
 /** The one archive that was taken for an object of this name, verified. The key is empty if there is none. */
 async function findByName(
   work: Omit<ArchiveWork, 'key'> & { readonly prefix: string; readonly expected: Expectation },
-): Promise<ArchiveResult | DeleteResult> {
+): Promise<ArchiveResult | NoArchive> {
   const key = await findOnlyNamed(work.store, work.prefix, work.signal);
   if (key === undefined) return { key: '' };
   const found = await verifyStored({ ...work, key });

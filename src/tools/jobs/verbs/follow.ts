@@ -1,31 +1,20 @@
 /** `raftsman job follow`: archives the changes of clusters as they happen, until it is stopped. */
-import * as Type from 'typebox';
-import { faultIn } from '../../../api/check-schema.ts';
-import { engineTypes } from '../../../api/engine.ts';
-import { parseFolder } from '../../../archives/changes/change-keys.ts';
-import {
-  CLUSTERS_VARIABLE,
-  type FollowedCluster,
-  followedClusterSchema,
-} from '../../../archives/contract/follow-report.ts';
 import { environmentOf, type StorePart, variablePrefix } from '../../../archives/stores/source-and-target.ts';
 import { doWithoutLastCompiler, spareMemoryAtRest } from '../../../base/release-memory.ts';
-import { unknownEngine } from '../../../engines/engine.ts';
 import { follow, type OpenedStore } from '../../changes/follow.ts';
-import type { Job, RunVerb } from '../job.ts';
-import { UsageError } from '../job-flags.ts';
+import { type Job, type RunVerb, UsageError } from '../job.ts';
 import { keysFrom, packingFrom, storeFrom } from '../store-from-env.ts';
 
-export const run: RunVerb = async (job) => {
-  const { given, env, tracker, signal: stop, log } = job;
-  const clusters = parseClusters(given.clusters ?? env[CLUSTERS_VARIABLE]);
+export const run: RunVerb<'follow'> = async (job) => {
+  const { request, tracker, signal: stop, log } = job;
+  const { clusters, spool } = request;
   const numbers = new Set(clusters.flatMap(({ copies = [] }) => copies.map(({ store }) => store)));
   const home = openPart(job, 'target');
   const further = new Map([...numbers].map((number) => [number, openPart(job, `copy${number}`)]));
   try {
     doWithoutLastCompiler();
     spareMemoryAtRest({ largestHeapBytes: 64 << 20, lookEveryMs: 10_000 });
-    const following = await follow({ clusters, home, further, spool: given.spool!, stop, log });
+    const following = await follow({ clusters, home, further, spool, stop, log });
     tracker.reportChanges = following.report;
     const unstored = await following.ended;
     if (unstored.length > 0)
@@ -43,23 +32,4 @@ function openPart({ env: all, open }: Job, part: StorePart): OpenedStore {
   // The follower tries again by itself, and reports at once that the store is away.
   const env = { ...environmentOf(all, part), RAFTSMAN_STORE_PATIENCE: '0' };
   return { store: storeFrom(env, open), keys: keysFrom(env), packing: () => packingFrom(env) };
-}
-
-function parseClusters(text: string | undefined): FollowedCluster[] {
-  if (text === undefined) throw new UsageError(`follow needs --clusters, or ${CLUSTERS_VARIABLE}`);
-  let value: unknown;
-  try {
-    value = JSON.parse(text);
-  } catch (error) {
-    throw new UsageError(`--clusters is not JSON: ${(error as Error).message}`);
-  }
-  const fault = faultIn(Type.Array(followedClusterSchema, { minItems: 1 }), value, '--clusters');
-  if (fault !== undefined) throw new UsageError(fault);
-  const clusters = value as FollowedCluster[];
-  for (const [at, { prefix, engine }] of clusters.entries()) {
-    if (parseFolder(`${prefix}0/`) === undefined)
-      throw new UsageError(`--clusters[${at}].prefix must be NAMESPACE.changes/CLUSTER/, not "${prefix}"`);
-    if (!(engineTypes as readonly string[]).includes(engine)) throw unknownEngine(engine, engineTypes);
-  }
-  return clusters;
 }

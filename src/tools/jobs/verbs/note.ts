@@ -3,33 +3,23 @@
  * history began.
  */
 import { toChangesPrefix } from '../../../archives/changes/change-keys.ts';
-import type { DeleteResult } from '../../../archives/contract/job-result.ts';
-import { type ArchiveFacts, parseFacts, readFacts, writeFacts } from '../../../archives/stores/archive-facts.ts';
-import { parseOrigin, writeOrigin } from '../../../archives/stores/history-origins.ts';
+import type { NoArchive } from '../../../archives/contract/job-result.ts';
+import { type ArchiveFacts, readFacts, writeFacts } from '../../../archives/stores/archive-facts.ts';
+import { writeOrigin } from '../../../archives/stores/history-origins.ts';
 import { StoreError } from '../../../archives/stores/store.ts';
 import { type ArchiveWork, type RunVerb, withStore } from '../job.ts';
 
-export const run: RunVerb = (job) => {
-  const { facts = '', prefix = '', origin } = job.given;
-  return withStore(job, (work) => (origin === undefined ? note(work, facts) : noteOrigin(work, prefix, origin)));
+export const run: RunVerb<'note'> = (job) => {
+  const { request } = job;
+  return withStore(job, async (work) => {
+    if ('facts' in request) return note(work, request.facts);
+    await writeOrigin(work.store, toChangesPrefix(request.prefix), request.origin, { signal: work.signal });
+    return { key: '' };
+  });
 };
 
-async function noteOrigin({ store, signal }: ArchiveWork, prefix: string, json: string): Promise<DeleteResult> {
-  const origin = parseOrigin(json);
-  if (origin === undefined)
-    throw new StoreError('STORE_SPEC_INVALID', '--origin takes JSON, with version 1, id, time and revision');
-  await writeOrigin(store, toChangesPrefix(prefix), origin, { signal });
-  return { key: '' };
-}
-
 /** An empty or false note takes that fact back. The key is empty if the archive no longer exists. */
-async function note({ store, key, signal, tracker }: ArchiveWork, json: string): Promise<DeleteResult> {
-  const facts = parseFacts(json);
-  if (facts === undefined)
-    throw new StoreError(
-      'STORE_SPEC_INVALID',
-      '--facts takes the facts of an archive as JSON, with version 1 and sizeBytes',
-    );
+async function note({ store, key, signal, tracker }: ArchiveWork, facts: ArchiveFacts): Promise<NoArchive> {
   tracker.at('Checking', 0);
   const found = await store.head(key, { signal }).catch((error: unknown) => {
     // If the credentials may write but not read, the operator's facts count.

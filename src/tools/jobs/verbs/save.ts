@@ -1,7 +1,7 @@
 /** `raftsman job save`: stores a snapshot of a member, or of the servers of a product, as an archive. */
 
 import { isProduct } from '../../../api/external.ts';
-import { parseFork } from '../../../api/fork.ts';
+import type { RequestOf } from '../../../archives/contract/job-requests.ts';
 import type { ArchiveResult } from '../../../archives/contract/job-result.ts';
 import type { Expectation } from '../../../archives/format/check.ts';
 import type { ArchiveProgress, Packing } from '../../../archives/format/types.ts';
@@ -11,7 +11,7 @@ import { expectStored } from '../../../archives/stores/expect-stored.ts';
 import type { Store } from '../../../archives/stores/store.ts';
 import type { EngineError } from '../../../base/engine-error.ts';
 import type { Log } from '../../../base/log.ts';
-import type { RevisionTimes } from '../../../base/revision-times.ts';
+import { decodeTimes, type RevisionTimes } from '../../../base/revision-times.ts';
 import { countKeys } from '../../../engines/count-keys.ts';
 import { readEndpoints } from '../../../engines/endpoints.ts';
 import type { Endpoint, Engine } from '../../../engines/engine.ts';
@@ -22,55 +22,49 @@ import { archiveOfAny } from '../../../engines/snapshot-archive.ts';
 import { toArchiveResult } from '../archive-result.ts';
 import { refuseOthers } from '../archives-by-name.ts';
 import type { Env } from '../command-io.ts';
-import { type ArchiveWork, parseEngine, type RunVerb, withStore } from '../job.ts';
-import type { JobFlags } from '../job-flags.ts';
-import { parseTimes } from '../job-flags.ts';
-import { noteFacts, readRecord, withNoted } from '../note-facts.ts';
+import { type ArchiveWork, type RunVerb, withStore } from '../job.ts';
+import { noteFacts, toRecordFacts, withNoted } from '../note-facts.ts';
 import { packingFrom } from '../store-from-env.ts';
 import { writeOnce } from '../write-once.ts';
 
-export const run: RunVerb = (job) => {
-  const { given, env, log } = job;
-  const expected = { engine: parseEngine(given) };
-  return withStore(job, (work) => save({ ...work, expected, log }, given, env));
+export const run: RunVerb<'save'> = (job) => {
+  const { request, env, log } = job;
+  const expected = { engine: request.engine ?? 'Embedded' };
+  return withStore(job, (work) => save({ ...work, expected, log }, request, env));
 };
 
 async function save(
   work: ArchiveWork & { readonly expected: Expectation & { readonly engine: string }; readonly log: Log },
-  given: JobFlags,
+  request: RequestOf<'save'>,
   env: Env,
 ): Promise<ArchiveResult> {
   const { store, key, signal, log, expected } = work;
   // Comes first: without its encryption key, no archive is taken.
   const packing = await packingFrom(env);
-  const prefix = given['refuse-others'];
+  const prefix = request.refuseOthers;
   if (prefix !== undefined) await refuseOthers(store, { prefix, own: key, signal, log });
   const { engine: type } = expected;
   const write = async (put?: Store['put']): Promise<ArchiveResult> => {
     if (isProduct(type)) {
       const { saveOfServers } = await import('../product-save.ts');
-      return saveOfServers({ ...work, expected: { engine: type } }, given, packing, put);
+      return saveOfServers({ ...work, expected: { engine: type } }, request, packing, put);
     }
-    const endpoints = await readEndpoints(given);
+    const endpoints = await readEndpoints(request);
     const engine = openEngine(type);
-    const taking = { engine, endpoints, cluster: given.cluster ?? '', times: parseTimes(given) };
+    const taking = { engine, endpoints, cluster: request.cluster ?? '', times: decodeTimes(request.times) };
     return saveOfMembers({ ...work, ...taking, packing, put })
       .catch((error: unknown) => {
         // In Raftsman's own clusters, the operator takes care of the rights.
-        const isOurs = (given['tls-dir'] ?? given['root-password-file']) !== undefined;
+        const isOurs = (request.tlsDirs ?? request.rootPasswordFile) !== undefined;
         throw isOurs ? error : whoIsRefused(error, 'take snapshots', endpoints[0]);
       })
       .finally(() => engine.close());
   };
-  const written = await (given.once === true ? writeOnce(work, write) : write());
+  const written = await (request.once ? writeOnce(work, write) : write());
   // An earlier pod has written it.
   const result = written.createdAt === undefined ? await withNoted(work, written) : written;
-  const { 'created-at': since, restored: isRestored = false } = given;
-  const fork = parseFork(given.fork ?? '');
-  await noteFacts(work, result, log, {
-    ...readRecord(given.record, result),
-    ...(since !== undefined && { descent: { since, isRestored, ...(fork && { fork }) } }),
-  });
+  const { record, descent } = request;
+  await noteFacts(work, result, log, { ...toRecordFacts(record, result), ...(descent && { descent }) });
   // That it holds no Kubernetes only saves readers of the store a download.
   return { ...result, kubernetesId: result.kubernetesId || undefined };
 }

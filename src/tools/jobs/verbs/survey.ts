@@ -2,5 +2,5 @@
 import { askForBackups } from '../../../archives/moments/find-backups.ts';
 import { type RunVerb, withStore } from '../job.ts';
 
-export const run: RunVerb = (job) =>
-  withStore(job, async (work) => ({ key: '', backups: await askForBackups(work.store, job.given.prefix ?? '', work) }));
+export const run: RunVerb<'survey'> = (job) =>
+  withStore(job, async (work) => ({ backups: await askForBackups(work.store, job.request.prefix, work) }));

@@ -1,11 +1,13 @@
 /**
  * `raftsman job try`: starts a server of Vault, Nomad or Consul, restores an archive into it, and compares its data.
  */
+
 import { existsSync } from 'node:fs';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Product } from '../../../api/external.ts';
+import type { RequestOf } from '../../../archives/contract/job-requests.ts';
 import type { ArchiveResult } from '../../../archives/contract/job-result.ts';
 import { EntrySet } from '../../../archives/format/products/entry-set.ts';
 import { ArchiveError, type Contents, type ProductEntry } from '../../../archives/format/types.ts';
@@ -16,30 +18,24 @@ import { NotDecryptedError, type Trial, tryArchive } from '../../../engines/prod
 import { toArchiveResult } from '../archive-result.ts';
 import type { Env } from '../command-io.ts';
 import type { RunVerb } from '../job.ts';
-import type { JobFlags } from '../job-flags.ts';
 import { noteFacts, withNoted } from '../note-facts.ts';
 import { compareEntries, type ProductWork, withPlain, withProductStores } from '../product-work.ts';
 
-export const run: RunVerb = (job) =>
+export const run: RunVerb<'try'> = (job) =>
   withProductStores(job, async (work) => {
-    const result = await withNoted(work, await runRestoreTest(work, job.given, job.env));
+    const result = await withNoted(work, await runRestoreTest(work, job.request, job.env));
     const verified = { verification: { mode: 'Restore', time: new Date().toISOString() } };
     if (result.comparison?.missing === 0) await noteFacts(work, result, job.log, verified);
     return result;
   });
 
-interface Wanted {
-  readonly key?: string;
-  readonly prefix?: string;
-}
-
 /** Variables with the credentials of the store. A Vault would take them for those of its auto-unseal. */
 const ofStore = /^(RAFTSMAN_|AWS_(ACCESS|SECRET|SESSION)_|AZURE_STORAGE_|GOOGLE_CREDENTIALS$)/;
 
-async function runRestoreTest(work: ProductWork, given: JobFlags, env: Env): Promise<ArchiveResult> {
+async function runRestoreTest(work: ProductWork, request: RequestOf<'try'>, env: Env): Promise<ArchiveResult> {
   const { key, tracker, signal, expected } = work;
   const wanted = new EntrySet();
-  const names = JSON.parse(given.count ?? '[]') as readonly Wanted[];
+  const names = request.count ?? [];
   const folder = await mkdtemp(join(tmpdir(), 'raftsman-server-'));
   let entries = new EntrySet();
   let counts = [] as number[];
@@ -54,9 +50,9 @@ async function runRestoreTest(work: ProductWork, given: JobFlags, env: Env): Pro
   };
   return withPlain(work, wanted.add, async (archive, summary) => {
     const keyring = summary.contents?.keyring;
-    const unseal = await findKeys(expected.engine, summary.contents, given['unseal-dir']);
+    const unseal = await findKeys(expected.engine, summary.contents, request.unsealDir);
     const { answer, state = summary } = await tryArchive({
-      ...{ product: expected.engine, program: given.program ?? '', folder, archive, unseal, keyring, reading, signal },
+      ...{ product: expected.engine, program: request.program, folder, archive, unseal, keyring, reading, signal },
       env: Object.fromEntries(Object.entries(env).filter(([name]) => !ofStore.test(name))),
       serverId: summary.meta.configuration.servers.find(({ suffrage }) => suffrage === 'voter')?.id ?? 'raftsman',
     });

@@ -1,4 +1,5 @@
 /** Starts etcd clusters from the archive of an embedded member. */
+
 import { execFile } from 'node:child_process';
 import { copyFileSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
@@ -6,7 +7,8 @@ import { promisify } from 'node:util';
 import { beforeAll, expect, test } from '@jest/globals';
 import { etcdTools } from '../../../../hack/kubernetes/go-build.ts';
 import { etcdVersions, oldestEtcd } from '../../../../hack/kubernetes/parts.ts';
-import { type ArchiveResult, parseOutcome } from '../../../../src/archives/contract/job-result.ts';
+import type { JobRequest } from '../../../../src/archives/contract/job-requests.ts';
+import type { ArchiveResult } from '../../../../src/archives/contract/job-result.ts';
 import type { Fingerprint } from '../../../../src/base/fingerprint.ts';
 import { etcdProfile } from '../../../../src/engines/etcd/etcd-profile.ts';
 import { openEngine } from '../../../../src/engines/register.ts';
@@ -17,6 +19,7 @@ import { patientClient } from '../../../etcd/client.ts';
 import { etcdctl } from '../../../etcd/etcdctl.ts';
 import { startSingle } from '../../../etcd/single.ts';
 import { newFolder } from '../../../setup/folder.ts';
+import { parseOutcome, toArguments } from '../../../tools/jobs/job-arguments.ts';
 
 const [six, , five, seven] = etcdVersions;
 const exec = promisify(execFile);
@@ -31,9 +34,9 @@ let content: unknown;
 let hash: number;
 let lease: string;
 
-async function job(...argv: string[]): Promise<void> {
+async function job(request: JobRequest): Promise<void> {
   const own = { ...env, RAFTSMAN_TERMINATION_LOG: termination, RAFTSMAN_PROGRESS_PORT: '0' };
-  expect(await runJob([...argv, '--key=a.snap'], own, { stdout: () => {}, stderr: () => {} })).toBe(0);
+  expect(await runJob(toArguments(request), own, { stdout: () => {}, stderr: () => {} })).toBe(0);
 }
 
 /** Calls etcdctl for one member. */
@@ -91,11 +94,11 @@ beforeAll(async () => {
     content = await contentOf(ctl);
     const [{ HashKV }] = JSON.parse(await ctl('endpoint', 'hashkv', '-w', 'json')) as [{ HashKV: { hash: number } }];
     hash = HashKV.hash;
-    await job('save', `--endpoints=${member.url}`, '--engine=Embedded');
-    await job('fetch', '--engine=Etcd', '--extract', `--output=${file}`);
+    await job({ verb: 'save', key: 'a.snap', endpoints: [member.url], engine: 'Embedded' });
+    await job({ verb: 'fetch', key: 'a.snap', engine: 'Etcd', extract: true, output: file });
     // A restore compares this result with quota and disk before it creates anything.
-    await job('verify', '--engine=Etcd');
-    const { stateBytes, ...facts } = parseOutcome(readFileSync(termination, 'utf8')) as ArchiveResult;
+    await job({ verb: 'verify', key: 'a.snap', engine: 'Etcd' });
+    const { stateBytes, ...facts } = parseOutcome('verify', readFileSync(termination, 'utf8')) as ArchiveResult;
     expect([stateBytes, facts]).toEqual([
       statSync(file).size,
       expect.objectContaining({ engine: 'Embedded', ...held }),

@@ -4,12 +4,12 @@ import { createServer, type Server } from 'node:https';
 import { join } from 'node:path';
 import { inspect } from 'node:util';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/globals';
-import { parseOutcome } from '../../../../src/archives/contract/job-result.ts';
 import { S3Store } from '../../../../src/archives/stores/s3/s3.ts';
 import { proxyFrom } from '../../../../src/base/proxy.ts';
 import { issueLeaf, newAuthority } from '../../../../src/operator/tls/x509.ts';
 import { runJob } from '../../../../src/tools/jobs/job-command.ts';
 import { newFolder } from '../../../setup/folder.ts';
+import { parseOutcome, toArguments } from '../../../tools/jobs/job-arguments.ts';
 import { sampleState, stream } from '../../format/samples.ts';
 import { type ConnectProxy, startConnectProxy } from '../connect-proxy.ts';
 import { listing } from './s3-stand-in.ts';
@@ -98,8 +98,8 @@ test('is trusted in a Job, which finds the certificates where its pod mounts the
     RAFTSMAN_PROGRESS_PORT: '0',
   };
   const check = async () => {
-    await runJob(['check', '--prefix=team/'], environment, { stdout: () => {}, stderr: () => {} });
-    return parseOutcome(await readFile(log, 'utf8'));
+    await runJob(toArguments({ verb: 'check', prefix: 'team/' }), environment, { stdout: () => {}, stderr: () => {} });
+    return parseOutcome('check', await readFile(log, 'utf8'));
   };
 
   expect(await check()).toMatchObject({

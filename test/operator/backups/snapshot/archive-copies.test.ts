@@ -6,6 +6,7 @@ import { planSnapshot } from '../../../../src/operator/backups/snapshot/snapshot
 import type { SnapshotObserved } from '../../../../src/operator/backups/snapshot/snapshot-types.ts';
 import { ARCHIVE_FINALIZER } from '../../../../src/operator/resources/stores/expired-snapshots.ts';
 import { expectGolden } from '../../resources/golden.ts';
+import { findRequest } from '../../resources/jobs/requests.ts';
 import {
   checksumHex,
   completeJob,
@@ -114,5 +115,5 @@ describe('the first snapshot', () => {
 test('a Job whose result was lost is followed by one that reads the copy', () => {
   const saved = jobOf('n-save', ownerOf('RaftSnapshot', 'n'), completeJob);
   const [again] = jobs(look({ jobs: [saved] }));
-  expect(JSON.stringify(again)).toContain('"job","verify","--key=default/c/n-uid-of-n.snap"');
+  expect(findRequest(again)).toEqual({ verb: 'verify', key: 'default/c/n-uid-of-n.snap' });
 });

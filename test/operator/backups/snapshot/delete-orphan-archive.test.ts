@@ -10,6 +10,7 @@ import type { Dependencies } from '../../../../src/operator/resources/dependenci
 import { ARCHIVE_FINALIZER } from '../../../../src/operator/resources/stores/expired-snapshots.ts';
 import { namespaceIsTerminating } from '../../../kube/terminating.ts';
 import { fakeDependencies } from '../../resources/fake-dependencies.ts';
+import { findRequest } from '../../resources/jobs/requests.ts';
 import {
   clusterOf,
   formedStatus,
@@ -91,7 +92,7 @@ test('once it is deleted, one Job deletes its archive, and expires', async () =>
     metadata: { name: 'n-delete', ownerReferences: [{ kind: 'RaftSnapshotStore' }] },
     spec: { ttlSecondsAfterFinished: 600 },
   });
-  expect(JSON.stringify(created)).toContain(`"args":["job","delete","--key=${key}"]`);
+  expect(findRequest(created)).toEqual({ verb: 'delete', key });
 });
 
 test.each([

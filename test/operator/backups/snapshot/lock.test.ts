@@ -4,6 +4,7 @@ import type { RaftSnapshotStatus } from '../../../../src/api/snapshot.ts';
 import { planSnapshot } from '../../../../src/operator/backups/snapshot/snapshot-plan.ts';
 import type { SnapshotObserved } from '../../../../src/operator/backups/snapshot/snapshot-types.ts';
 import { ARCHIVE_FINALIZER } from '../../../../src/operator/resources/stores/expired-snapshots.ts';
+import { findRequest } from '../../resources/jobs/requests.ts';
 import {
   archiveResult,
   clusterOf,
@@ -33,7 +34,7 @@ const statusOf = (observed: SnapshotObserved) =>
 
 test('a lock begins with the snapshot, stays with its archive, and ends with a failure', () => {
   const begun = look();
-  expect(JSON.stringify(planSnapshot(begun, now).actions)).toContain('"--lock-days=30"');
+  expect(findRequest(planSnapshot(begun, now))).toMatchObject({ lockDays: 30 });
   const started = statusOf(begun)!;
   expect(started.lockedUntil).toBe(inDays(30));
   const saved = jobOf('n-save', owner, completeJob);

@@ -7,6 +7,7 @@ import type { SnapshotObserved } from '../../../../src/operator/backups/snapshot
 import { MADE_AT, OUTCOME } from '../../../../src/operator/resources/conditions/outcome.ts';
 import { ARCHIVE_FINALIZER } from '../../../../src/operator/resources/stores/expired-snapshots.ts';
 import { runName } from '../../../../src/operator/schedule/index.ts';
+import { findRequest } from '../../resources/jobs/requests.ts';
 import {
   archiveResult,
   clusterOf,
@@ -18,6 +19,7 @@ import {
   jobOf,
   now,
   ownerOf,
+  runningVerb,
   settings,
   snapshotOf,
   storeOf,
@@ -35,7 +37,8 @@ function look(name = 'n', more: object = velero, rest: Partial<SnapshotObserved>
   const snapshot = snapshotOf(name, {}, undefined, more);
   return { snapshot, store: storeOf(), jobs: [], pods: [], settings, ...rest };
 }
-const job = (name: string, status = completeJob) => jobOf(`${name}-find`, ownerOf('RaftSnapshot', name), status);
+const job = (name: string, status = completeJob) =>
+  jobOf(`${name}-find`, ownerOf('RaftSnapshot', name), status, runningVerb('find'));
 const found = (name: string, result: object) => ({
   jobs: [job(name)],
   pods: [endedPod(job(name), JSON.stringify(result))],
@@ -78,8 +81,8 @@ describe('a Job looks into the store first', () => {
     const begun = { startTime: '2026-11-22T02:13:00Z', conditions: [condition('Complete', 'False', 'Running')] };
     const mine = snapshotOf(nightly, {}, begun, ofPolicy('2026-11-22T00:00:00Z'));
     const observed = look(nightly, {}, { cluster, snapshot: mine });
-    const asked = JSON.stringify(planSnapshot(observed, now));
-    expect(asked).toContain(`"verify","--key=default/c/${nightly}-uid-of-n.snap"`);
+    const asked = findRequest(planSnapshot(observed, now));
+    expect(asked).toEqual({ verb: 'verify', key: `default/c/${nightly}-uid-of-n.snap` });
     const dead = job(nightly, failedJob());
     const missing = { error: { code: 'STORE_KEY_MISSING', message: 'there is none', permanent: true } };
     const none = { jobs: [dead], pods: [endedPod(dead, JSON.stringify(missing), 3)] };
@@ -133,7 +136,7 @@ test('a policy’s old run without an archive has failed: today’s data do not 
 test('without an archive the snapshot is taken, and its Job checks again', () => {
   const observed = look('n', velero, { cluster, ...found('n', { key: '' }) });
   expect(made(observed)).toEqual(['n-save']);
-  expect(JSON.stringify(planSnapshot(observed, now))).toContain('"--refuse-others=default/c/n-"');
+  expect(findRequest(planSnapshot(observed, now))).toMatchObject({ refuseOthers: 'default/c/n-' });
   const late = new Date(now.getTime() + 60_000);
   const lost = look('n', velero, { cluster, jobs: [job('n')] });
   // A lost result does not count as an answer.
@@ -148,7 +151,7 @@ test('one that its policy has just created is taken without a check, since other
 test('one whose clock is an hour off is taken as new, and its Job checks', () => {
   const skewed = look(nightly, ofPolicy('2026-11-21T23:00:00Z'), { cluster });
   expect(made(skewed)).toEqual([`${nightly}-save`]);
-  expect(JSON.stringify(planSnapshot(skewed, now))).toContain('refuse-others');
+  expect(findRequest(planSnapshot(skewed, now))).toHaveProperty('refuseOthers');
 });
 
 describe('a failed check', () => {

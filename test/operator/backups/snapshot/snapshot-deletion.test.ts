@@ -4,6 +4,7 @@ import type { RaftSnapshotStatus } from '../../../../src/api/snapshot.ts';
 import { planSnapshot } from '../../../../src/operator/backups/snapshot/snapshot-plan.ts';
 import type { SnapshotObserved } from '../../../../src/operator/backups/snapshot/snapshot-types.ts';
 import { ARCHIVE_FINALIZER, asDeletedIfExpired } from '../../../../src/operator/resources/stores/expired-snapshots.ts';
+import { findRequest } from '../../resources/jobs/requests.ts';
 import {
   clusterOf,
   completeJob,
@@ -13,6 +14,7 @@ import {
   jobOf,
   jobPod,
   ownerOf,
+  runningVerb,
   settings,
   snapshotOf,
   storeOf,
@@ -40,7 +42,7 @@ const said = (observed: SnapshotObserved, seconds = 0) =>
   findCondition(statusOf(observed, seconds)?.conditions, 'Deleting');
 /** The Job that deletes the archive, created so many seconds after the deletion. */
 const removal = (seconds: number, status = failedJob()) => {
-  const job = jobOf('n-delete', owner, status);
+  const job = jobOf('n-delete', owner, status, runningVerb('delete'));
   return { ...job, metadata: { ...job.metadata, creationTimestamp: after(seconds).toISOString() } };
 };
 const wayOut = 'kubectl -n default annotate raftsnapshot n raftsman.dev/keep-archive=true';
@@ -68,7 +70,7 @@ test('a pod on a dead node is waited for until a minute after it should have end
 test('then a Job deletes the archive, and only then the object is removed', () => {
   const [create] = plan(look()).actions;
   expect(create).toMatchObject({ kind: 'createJob', job: { metadata: { name: 'n-delete' } } });
-  expect(JSON.stringify(create)).toContain(`"args":["job","delete","--key=${key}"]`);
+  expect(findRequest(create)).toEqual({ verb: 'delete', key });
   const done = removal(1, completeJob);
   expect(kinds(look({ jobs: [done], pods: [endedPod(done, JSON.stringify({ key }))] }))).toEqual(['removeFinalizer']);
 });

@@ -1,11 +1,13 @@
 import { describe, expect, test } from '@jest/globals';
 import { findCondition } from '../../../../src/api/conditions.ts';
 import type { RaftSnapshotStatus } from '../../../../src/api/snapshot.ts';
+import type { RequestOf } from '../../../../src/archives/contract/job-requests.ts';
 import { planSnapshot } from '../../../../src/operator/backups/snapshot/snapshot-plan.ts';
 import { failedWith } from '../../../../src/operator/backups/snapshot/snapshot-status.ts';
 import type { SnapshotObserved } from '../../../../src/operator/backups/snapshot/snapshot-types.ts';
 import { OUTCOME, outcomeOf } from '../../../../src/operator/resources/conditions/outcome.ts';
 import { expectGolden } from '../../resources/golden.ts';
+import { findRequest } from '../../resources/jobs/requests.ts';
 import {
   archiveResult,
   checksumHex,
@@ -54,16 +56,16 @@ test.each([
   const replacement = { ...end, since: time, lineage: { number: 2 }, before: { lineage: 1, revision: 70 } };
   const restores = [restoreOf({ snapshotName: 'old' }, { startTime: time, completionTime: time, replacement })];
   const [job] = jobs(look({ cluster: clusterOf('c', {}, { ...formedStatus, lineage: 2 }), restores }));
-  expect(JSON.stringify(job).includes('--restored')).toBe(isRestored);
+  expect(findRequest(job)).toMatchObject({ descent: { isRestored } });
 });
 
 test.each([
-  ['autoRestore has chosen its data', {}, '--fork=a,20,2026-01-01T00:00:00Z'],
+  ['autoRestore has chosen its data', {}, { id: 'a', revision: 20, time: '2026-01-01T00:00:00Z' }],
   ['a loss was accepted since', { acceptedUntil: '2026-01-02T00:00:00Z' }, undefined],
-])('the fork that the store learns if %s', (_, more, flag) => {
+])('the fork that the store learns if %s', (_, more, fork) => {
   const firstStart = { taken: { clusterId: 'a', revision: 20, time: '2026-01-01T00:00:00Z' }, ...more } as never;
   const [job] = jobs(look({ cluster: clusterOf('c', {}, { ...formedStatus, lineage: 2, firstStart }) }));
-  expect(/--fork=[^"]+/.exec(JSON.stringify(job))?.[0]).toBe(flag);
+  expect((findRequest(job) as RequestOf<'save'>).descent?.fork).toEqual(fork);
 });
 
 describe('a snapshot that cannot be taken yet waits, with what to do', () => {
@@ -135,9 +137,9 @@ describe('taking a snapshot', () => {
       { time: '2026-11-22T00:01:00Z', revision: 45 },
     ];
     const [job, plain] = [...jobs(look({ revisions })), ...jobs(look())].map((one) => JSON.stringify(one));
-    const flag = `"--times=${Date.parse(revisions[0]!.time) / 1000},40,60,5",`;
-    expect(job).toContain(flag);
-    expect(job!.replace(flag, '')).toBe(plain);
+    const times = `\\"times\\":[${Date.parse(revisions[0]!.time) / 1000},40,60,5],`;
+    expect(job).toContain(times);
+    expect(job!.replace(times, '')).toBe(plain);
   });
 
   test('golden: the Job', () => {
@@ -275,7 +277,7 @@ describe('taking a snapshot', () => {
     const { cluster: _, ...gone } = look({ jobs: [job] });
     const again = planSnapshot(gone, later).actions.find((action) => action.kind === 'createJob');
     expect(again).toMatchObject({ job: { metadata: { name: 'n-save-2' } } });
-    expect(JSON.stringify(again)).toContain(`"args":["job","verify","--key=${key}","--engine=Etcd"]`);
+    expect(findRequest(again)).toEqual({ verb: 'verify', key });
 
     const read = jobOf('n-save-2', owner, { ...completeJob, completionTime: '2026-11-22T02:14:55Z' });
     const found = look({ jobs: [job, read], pods: [endedPod(read, JSON.stringify(archiveResult))] });

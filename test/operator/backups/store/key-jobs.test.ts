@@ -1,6 +1,7 @@
 /**
  * Which archives of a volume the store's Jobs read to try the encryption keys. The Jobs are real, without their pods.
  */
+
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
@@ -9,11 +10,12 @@ import { HOUR_MS } from '../../../../src/base/time-units.ts';
 import { keyOf } from '../../../../src/kube/objects.ts';
 import { KeyChecks } from '../../../../src/operator/backups/store/key-checks.ts';
 import { checkJob, readCheck } from '../../../../src/operator/backups/store/store-check.ts';
-import { argumentsOf } from '../../../../src/operator/resources/jobs/job-state.ts';
+import { readRequest } from '../../../../src/operator/resources/jobs/job-state.ts';
 import { runJob } from '../../../../src/tools/jobs/job-command.ts';
 import { ArchivedCluster, Bucket } from '../../../archives/changes/archived-cluster.ts';
 import { manualClock } from '../../../base/manual-clock.ts';
 import { newFolder } from '../../../setup/folder.ts';
+import { toArguments } from '../../../tools/jobs/job-arguments.ts';
 import { backup, encrypted } from '../../resources/backups.ts';
 import { fakeDependencies } from '../../resources/fake-dependencies.ts';
 import { meta, now, settings, storeOf } from '../../resources/objects.ts';
@@ -48,10 +50,12 @@ test('a Job reads only archives without a result. One that may have got an earli
     checks.follow(key, store, '1');
     const manifest = checkJob(store, 'check', settings, snapshots, undefined, checks.questionOf(key));
     const job = { ...manifest, metadata: meta('check', { creationTimestamp: timestamp(new Date(clock.now())) }) };
-    const flags = argumentsOf(job as never).filter((word) => /^--(archives|try-keys|tried)=/.test(word));
-    expect(await runJob(['check', ...flags], env, { stdout: () => {}, stderr: () => {} })).toBe(0);
+    const { verb, archives: asked, tryKeys } = readRequest(job as never, 'check')!;
+    expect(
+      await runJob(toArguments({ verb, archives: asked, tryKeys }), env, { stdout: () => {}, stderr: () => {} }),
+    ).toBe(0);
     const result = JSON.parse(readFileSync(env.RAFTSMAN_TERMINATION_LOG, 'utf8'));
-    const finding = readCheck(job as never, { kind: 'succeeded', result } as never, '');
+    const finding = readCheck(job as never, { kind: 'succeeded', result } as never, '')!;
     const tried = 'triedKeys' in finding ? finding.triedKeys : undefined;
     checks.leaveToJob(key, tried);
     await clock.advance(6 * HOUR_MS);

@@ -1,10 +1,13 @@
 /** How the archive of one snapshot is proven, as a table of states and actions. */
+
 import { describe, expect, test } from '@jest/globals';
 import type { RaftSnapshotStatus } from '../../../../src/api/snapshot.ts';
+import { parseRequest } from '../../../../src/archives/contract/job-requests.ts';
 import type { Live } from '../../../../src/kube/objects.ts';
 import type { VerificationObserved } from '../../../../src/operator/backups/verification/verification-types.ts';
 import { VERIFY } from '../../../../src/operator/resources/labels.ts';
 import { verificationName } from '../../../../src/operator/resources/names.ts';
+import { findRequest } from '../../resources/jobs/requests.ts';
 import {
   archiveResult,
   checksumHex,
@@ -64,7 +67,11 @@ describe('mode Restore for Vault, Nomad and Consul', () => {
   ])('one Job takes the program out of the image %s', (image, expected) => {
     const { initContainers, containers } = podOf(of('Vault'), { image });
     expect(initContainers).toMatchObject([{ image: expected, volumeMounts: [{ mountPath: '/tmp' }] }]);
-    expect(containers![0]!['args']).toEqual(expect.arrayContaining(['try', '--engine=Vault', '--program=/tmp/server']));
+    expect(parseRequest((containers![0]!['args'] as string[]).slice(1))).toMatchObject({
+      verb: 'try',
+      engine: 'Vault',
+      program: '/tmp/server',
+    });
   });
 
   test.each([
@@ -79,9 +86,7 @@ describe('mode Restore for Vault, Nomad and Consul', () => {
   });
 
   test('Nomad gets the Secret with its keyring block', () => {
-    expect(JSON.stringify(podOf(of('Nomad'), { unsealSecretName: 'kms' }))).toMatch(
-      /--unseal-dir=.*"secretName":"kms"/,
-    );
+    expect(JSON.stringify(podOf(of('Nomad'), { unsealSecretName: 'kms' }))).toMatch(/unsealDir.*"secretName":"kms"/);
   });
 
   test.each([
@@ -152,7 +157,7 @@ describe('the Job that reads the archive', () => {
     const { kinds, verified, actions } = plan({ ...good, verification: { running: fresh } });
     expect(kinds).toEqual(['status', 'createJob']);
     expect(verified).toMatchObject({ status: 'Unknown', reason: 'Proving' });
-    expect(JSON.stringify(actions.at(-1))).toContain(`--key=${archiveResult.key}`);
+    expect(findRequest(actions.at(-1))).toMatchObject({ key: archiveResult.key });
   });
 
   test('is created after that of an earlier proof was deleted', () => {

@@ -1,4 +1,5 @@
 /** The step of a proof that verifies archived changes. */
+
 import { expect, test } from '@jest/globals';
 import { findCondition } from '../../../../src/api/conditions.ts';
 import type { RaftSnapshotStatus } from '../../../../src/api/snapshot.ts';
@@ -6,6 +7,7 @@ import { timestamp } from '../../../../src/api/timestamp.ts';
 import type { Running } from '../../../../src/operator/backups/verification/verification-status.ts';
 import type { VerificationObserved } from '../../../../src/operator/backups/verification/verification-types.ts';
 import { verificationName } from '../../../../src/operator/resources/names.ts';
+import { findRequest } from '../../resources/jobs/requests.ts';
 import {
   archiveResult,
   completeJob,
@@ -32,7 +34,7 @@ function plan(running: Partial<Running>, seen: Partial<VerificationObserved> = {
     running: found.written?.verification?.running,
     changes: findCondition(found.written?.conditions, 'ChangesVerified'),
     events: found.actions.flatMap((action) => (action.kind === 'event' ? [action.event] : [])),
-    rebuilds: JSON.stringify(found.actions).includes('"--rebuild"'),
+    rebuilds: 'rebuild' in (findRequest(found.actions) ?? {}),
   };
 }
 

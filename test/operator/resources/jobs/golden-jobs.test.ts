@@ -1,8 +1,11 @@
 /** The Job of each verb. All have a store on a volume, whose mount shows whether the verb may write. */
+
 import { test } from '@jest/globals';
+import type { Verb } from '../../../../src/archives/contract/job-requests.ts';
 import { type JobInput, jobManifest } from '../../../../src/operator/resources/jobs/job-manifest.ts';
 import { expectGolden } from '../golden.ts';
 import { clusterOf, namespace, ownerOf, settings, storeOf } from '../objects.ts';
+import { requests } from './requests.ts';
 
 const onVolume = (claimName: string) => storeOf('s', true, { volume: { claimName } }).spec;
 const cluster = clusterOf('c', { tls: { mode: 'Managed' } });
@@ -10,30 +13,27 @@ const external = { engine: 'Vault', endpoints: ['https://vault:8200'], login: { 
 const vault = { ...cluster, spec: { external } } as JobInput['speaksWith'];
 const server = { image: 'vault:test', programs: ['vault', 'bao'], unsealSecretName: 'keys', resources: undefined };
 
-/** What the Jobs of each verb have besides a store and a key. */
-const variants: Record<JobInput['verb'], readonly Partial<JobInput>[]> = {
+/** What the Jobs of each verb have besides a store. */
+const variants: Record<Verb, readonly Partial<JobInput>[]> = {
   save: [{ speaksWith: cluster }],
   copy: [{ source: onVolume('first') }],
-  verify: [{}, { args: ['--key=a.snap', '--note=proof'] }],
-  find: [{ args: ['--newest', '--prefix=default/c/'] }],
-  survey: [{ args: ['--prefix=default/c/'] }],
-  moment: [
-    { args: ['--revision=7'] },
-    { args: ['--revision=7'], store: undefined, storeName: undefined, speaksWith: cluster },
-  ],
-  'put-back': [{ args: ['--key=a.snap', '--selection={"keys":{"prefix":"/shop/"}}'], speaksWith: cluster }],
+  verify: [{}, { request: { ...requests.verify, note: 'proof' } }],
+  find: [{}],
+  survey: [{}],
+  moment: [{}, { store: undefined, storeName: undefined, speaksWith: cluster }],
+  'put-back': [{ speaksWith: cluster }],
   fetch: [{}],
-  serve: [{ args: ['--key=a.snap', '--access-dir=/access'] }],
+  serve: [{}],
   delete: [{}],
   note: [{}],
-  check: [{ args: [] }],
+  check: [{}],
   compare: [{ speaksWith: vault }],
   send: [{ speaksWith: vault }],
   try: [{ server }],
-  follow: [{ args: ['--spool=/spool'] }],
+  follow: [{}],
 };
 
-test.each(Object.keys(variants) as JobInput['verb'][])('%s', (verb) => {
+test.each(Object.keys(variants) as Verb[])('%s', (verb) => {
   const usual: JobInput = {
     name: `n-${verb}`,
     namespace,
@@ -41,8 +41,7 @@ test.each(Object.keys(variants) as JobInput['verb'][])('%s', (verb) => {
     cluster: 'c',
     component: 'snapshot',
     labels: {},
-    verb,
-    args: ['--key=a.snap'],
+    request: requests[verb],
     store: onVolume('archives'),
     storeName: 's',
     worksFor: cluster.spec,

@@ -19,6 +19,7 @@ import {
   settings,
   storeOf,
 } from '../objects.ts';
+import { requests } from './requests.ts';
 
 const owner = ownerOf('RaftSnapshot', 'n');
 const input = (verb: 'save' | 'verify') => ({
@@ -28,8 +29,7 @@ const input = (verb: 'save' | 'verify') => ({
   cluster: 'c',
   component: 'snapshot' as const,
   labels: {},
-  verb,
-  args: ['--key=k'],
+  request: requests[verb],
   store: storeOf('v', true, { volume: { claimName: 'archives' } }).spec,
   settings,
 });
@@ -40,8 +40,7 @@ describe('the manifest of a Job', () => {
     const podOf = (podTemplate: PodTemplate) => {
       const job = jobManifest({
         ...input('save'),
-        verb: 'moment',
-        args: [],
+        request: requests.moment,
         store: undefined,
         worksFor: { podTemplate },
         aside,
@@ -55,7 +54,7 @@ describe('the manifest of a Job', () => {
       securityContext,
       containers: [
         {
-          args: ['job', 'moment', '--aside=3,1', '--volume=/member'],
+          args: ['job', 'moment', expect.stringContaining('"aside":{"lineages":[3,1],"volume":"/member"}')],
           volumeMounts: [{ name: 'job-tmp' }, { name: 'job-aside', mountPath: '/member', readOnly: true }],
           resources: { limits: { memory: '4Gi' }, requests: { memory: '128Mi' } },
         },
@@ -147,6 +146,7 @@ describe('the state of a Job from its status and pods', () => {
     const done = job(completeJob);
     expect(readJob(done, [endedPod(done, JSON.stringify(archiveResult))], now)).toEqual({
       kind: 'succeeded',
+      verb: 'verify',
       result: { ...archiveResult, checksum: checksumHex },
     });
   });

@@ -1,4 +1,5 @@
 /** The state of a Job whose status does not tell: from its container `job`, its pod's deadline, and its template. */
+
 import { describe, expect, test } from '@jest/globals';
 import type { Job, Pod } from '../../../../src/kube/kinds.ts';
 import type { Live, Manifest } from '../../../../src/kube/objects.ts';
@@ -6,6 +7,7 @@ import { jobManifest } from '../../../../src/operator/resources/jobs/job-manifes
 import { expiries, isAtWork, lookAgainMs, readJob, remedy } from '../../../../src/operator/resources/jobs/job-state.ts';
 import type { RefusedPods } from '../../../../src/operator/resources/scheduling/refused-pods.ts';
 import { archiveResult, completeJob, failedJob, jobOf, jobPod, now, ownerOf, settings, storeOf } from '../objects.ts';
+import { requests } from './requests.ts';
 
 const owner = ownerOf('RaftSnapshot', 'n');
 const ago = (seconds: number) => new Date(now.getTime() - seconds * 1000).toISOString();
@@ -20,8 +22,7 @@ const made = (podTemplate: object = {}, image = 'raftsman:test'): Manifest =>
     cluster: 'c',
     component: 'snapshot',
     labels: {},
-    verb: 'save',
-    args: ['--key=k'],
+    request: requests.save,
     store: storeOf('backups', true, { s3: { bucket: 'b' }, podTemplate }).spec,
     storeName: 'backups',
     settings: { ...settings, image },

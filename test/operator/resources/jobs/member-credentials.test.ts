@@ -7,8 +7,8 @@ const credentials = (external: object) =>
   memberCredentials({ spec: { external: { endpoints: [], ...external } } } as unknown as ExternalCluster);
 
 test('each Secret has its own folder, since Kubernetes refuses two files with one path', () => {
-  const { args, volume } = credentials({ secretNames: ['b', 'a'], serverName: 'etcd' });
-  expect(args).toEqual(['--credentials-dir=/etc/raftsman/tls/0,/etc/raftsman/tls/1', '--server-name=etcd']);
+  const { access, volume } = credentials({ secretNames: ['b', 'a'], serverName: 'etcd' });
+  expect(access).toEqual({ credentialsDirs: ['/etc/raftsman/tls/0', '/etc/raftsman/tls/1'], serverName: 'etcd' });
   const { sources } = (
     volume as { projected: { sources: readonly { secret: { name: string; items: readonly { path: string }[] } }[] } }
   ).projected;
@@ -21,5 +21,5 @@ test('each Secret has its own folder, since Kubernetes refuses two files with on
 });
 
 test('without Secrets nothing is mounted', () => {
-  expect(credentials({})).toEqual({ args: [], volume: undefined });
+  expect(credentials({})).toEqual({ access: {}, volume: undefined });
 });

@@ -2,11 +2,11 @@
  * Pods that a tool has copied to another namespace: the real program runs with the arguments and variables of each
  * manifest.
  */
+
 import { spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
-import { parseOutcome } from '../../../../src/archives/contract/job-result.ts';
 import { findMisplaced, madeForVariable, runsInVariable } from '../../../../src/base/namespace-guard.ts';
 import { dataFolder } from '../../../../src/engines/member-containers.ts';
 import type { Container, PodSpec } from '../../../../src/kube/shapes.ts';
@@ -19,6 +19,8 @@ import { jobManifest } from '../../../../src/operator/resources/jobs/job-manifes
 import { isGuardVariable } from '../../../../src/operator/resources/pods/guarded-container.ts';
 import { newFolder } from '../../../setup/folder.ts';
 import { compiled, mainFile } from '../../../setup/program.ts';
+import { parseOutcome } from '../../../tools/jobs/job-arguments.ts';
+import { requests } from '../jobs/requests.ts';
 import { clusterOf, namespace, ownerOf, settings, storeOf } from '../objects.ts';
 
 const store = storeOf('s', true, { volume: { claimName: 'archives' } }).spec;
@@ -35,8 +37,7 @@ const follower = (podTemplate = {}) =>
     cluster: 'demo',
     component: 'changes',
     labels: {},
-    verb: 'follow',
-    args: [],
+    request: requests.follow,
     store,
     worksFor: { podTemplate },
     settings,
@@ -79,7 +80,7 @@ describe.each(pods)('%s', (_, pod) => {
     expect(status).toBeGreaterThan(0);
     expect(readdirSync(disk)).toEqual([]);
     if (container.terminationMessagePolicy === 'File')
-      expect(parseOutcome(readFileSync(message, 'utf8'))).toMatchObject({
+      expect(parseOutcome(args[1], readFileSync(message, 'utf8'))).toMatchObject({
         error: { code: 'POD_IN_OTHER_NAMESPACE', permanent: true },
       });
   });

@@ -2,11 +2,13 @@
  * The author of a restore or a store may not read the Secrets in a Job's variables. A Job repeats keys in its errors,
  * and sends them to the store.
  */
+
 import { expect, test } from '@jest/globals';
-import { keyFlag } from '../../../../src/engines/member-containers.ts';
+import { parseRequest } from '../../../../src/archives/contract/job-requests.ts';
 import type { Job } from '../../../../src/kube/kinds.ts';
 import type { Live } from '../../../../src/kube/objects.ts';
 import { jobManifest } from '../../../../src/operator/resources/jobs/job-manifest.ts';
+import { readRequest } from '../../../../src/operator/resources/jobs/job-state.ts';
 import { storeEnvironment } from '../../../../src/operator/resources/stores/store-access.ts';
 import { ownerOf, settings, storeOf } from '../objects.ts';
 
@@ -28,12 +30,13 @@ test.each(texts)('a Job gets the key %j as it is', (text) => {
     cluster: 'c',
     component: 'restore',
     labels: {},
-    verb: 'verify',
-    args: [keyFlag(text)],
+    request: { verb: 'verify', key: text },
     store: storeOf('s', true, { s3: { bucket: 'snaps' } }).spec,
     settings,
   }) as unknown as Live<Job>;
-  expect(job.spec.template!.spec!.containers[0]!.args!.map(expand)).toContain(`--key=${text}`);
+  const [, ...args] = job.spec.template!.spec!.containers[0]!.args!.map(expand);
+  const request = { verb: 'verify', key: text };
+  expect([parseRequest(args), readRequest(job, 'verify')]).toEqual([request, request]);
 });
 
 test.each(texts)("a pod gets the store's prefix %j as it is", (prefix) => {

@@ -3,6 +3,7 @@ import { ownedBy } from '../../../../src/kube/objects.ts';
 import { memberTemplate } from '../../../../src/operator/clusters/managed/objects/member-template.ts';
 import { jobManifest } from '../../../../src/operator/resources/jobs/job-manifest.ts';
 import { jobResources } from '../../../../src/operator/resources/pods/pod-resources.ts';
+import { requests } from '../jobs/requests.ts';
 import { clusterOf, ownerOf, settings, storeOf } from '../objects.ts';
 
 describe('the resources of a Job', () => {
@@ -48,8 +49,7 @@ describe('the resources of a Job', () => {
         cluster: 'c',
         component: 'snapshot',
         labels: {},
-        verb: 'save',
-        args: [],
+        request: requests.save,
         worksFor: { podTemplate },
         store: storeOf().spec,
         settings: { ...settings, pods },

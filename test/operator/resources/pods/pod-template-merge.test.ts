@@ -5,6 +5,7 @@ import { jobManifest } from '../../../../src/operator/resources/jobs/job-manifes
 import { TEMPLATE } from '../../../../src/operator/resources/labels.ts';
 import { mergePodTemplates } from '../../../../src/operator/resources/pods/pod-template-merge.ts';
 import type { PodSettings } from '../../../../src/operator/resources/pods/restricted.ts';
+import { requests } from '../jobs/requests.ts';
 import { clusterOf, ownerOf, settings, storeOf } from '../objects.ts';
 
 describe('layers of pod templates', () => {
@@ -89,8 +90,7 @@ function jobPod(store: object, podTemplate?: PodTemplate, more: Partial<PodSetti
     cluster: 'c',
     component: 'snapshot',
     labels: {},
-    verb: 'save',
-    args: [],
+    request: requests.save,
     worksFor: podTemplate && { podTemplate },
     store: storeOf('s', true, store).spec,
     settings: { ...settings, ...more },

@@ -2,7 +2,7 @@ import { describe, expect, test } from '@jest/globals';
 import { findCondition } from '../../../../src/api/conditions.ts';
 import { apiVersion } from '../../../../src/api/meta.ts';
 import type { RaftSnapshotStoreStatus } from '../../../../src/api/store.ts';
-import type { Verb } from '../../../../src/archives/contract/job-verbs.ts';
+import type { Verb } from '../../../../src/archives/contract/job-requests.ts';
 import { parseStoreSpec } from '../../../../src/archives/stores/store-spec.ts';
 import { snapshotObstacle } from '../../../../src/operator/backups/policy/snapshot-policy.ts';
 import { planSnapshot } from '../../../../src/operator/backups/snapshot/snapshot-plan.ts';
@@ -19,6 +19,7 @@ import {
 } from '../../../../src/operator/resources/stores/store-access.ts';
 import { asChecked, isReadable, isUsable } from '../../../../src/operator/resources/stores/store-readiness.ts';
 import { fakeDependencies } from '../fake-dependencies.ts';
+import { requests } from '../jobs/requests.ts';
 import {
   clusterOf,
   endedPod,
@@ -107,7 +108,7 @@ describe('a store whose check could not run', () => {
   const conditions = [{ type: 'PodScheduled', status: 'False', reason: 'Unschedulable', message: 'untolerated taint' }];
   const late = failedJob('DeadlineExceeded', 'Job was active longer than specified deadline');
   const found = (job: ReturnType<typeof check>, pods: Parameters<typeof readJob>[1] = []) => {
-    const finding = readCheck(job, readJob(job, pods, now), 'volume archives');
+    const finding = readCheck(job, readJob(job, pods, now), 'volume archives')!;
     const [action] = planStore(volume, finding, 1_000, now);
     return { ...volume, status: (action as { status: RaftSnapshotStoreStatus }).status };
   };
@@ -142,8 +143,7 @@ test.each([{}, { readOnly: true }])('all Jobs ask for the claim in the mode of t
       cluster: 'c',
       component: 'restore',
       labels: {},
-      verb,
-      args: [],
+      request: requests[verb],
       store: spec,
       settings,
     }) as unknown as { spec: { template: { spec: { volumes: { name: string; persistentVolumeClaim?: object }[] } } } };
@@ -158,7 +158,7 @@ describe('the certificates of a private CA', () => {
     const { spec, metadata } = storeOf('s', true, { s3: { bucket: 'b', ca } });
     const owner = { apiVersion, kind: 'RaftSnapshotStore', name: 's', uid: metadata.uid };
     const base = { name: 'j', namespace: 'default', owner, cluster: '', component: 'snapshot', labels: {} } as const;
-    const job = jobManifest({ ...base, verb: 'check', args: [], store: spec, settings }) as unknown as {
+    const job = jobManifest({ ...base, request: requests.check, store: spec, settings }) as unknown as {
       spec: { template: { spec: { containers: { volumeMounts: object[] }[]; volumes: object[] } } };
     };
     return job.spec.template.spec;

@@ -74,10 +74,7 @@ spec:
           args:
             - job
             - serve
-            - --key=default/c/n.snap
-            - --changes=default.changes/c/cafe/
-            - --until=40
-            - --access-dir=/etc/raftsman/access
+            - '{"key":"default/c/n.snap","changes":{"folder":"default.changes/c/cafe/","until":40},"accessDir":"/etc/raftsman/access"}'
           env:
             - name: RAFTSMAN_STORE
               value: '{"volume":{"claimName":"archives","path":"raftsman"}}'

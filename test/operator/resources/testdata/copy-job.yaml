@@ -72,11 +72,7 @@ spec:
           args:
             - job
             - copy
-            - --from=default/c/first-uid-of-f.snap
-            - --key=default/c/n-uid-of-n.snap
-            - --checksum=abababababababababababababababababababababababababababababababab
-            - --size=4096
-            - --record={"store":"uid-of-away","time":"2026-11-22T00:00:00Z","copyOf":"default/c/first-uid-of-f.snap"}
+            - '{"from":"default/c/first-uid-of-f.snap","key":"default/c/n-uid-of-n.snap","checksum":"abababababababababababababababababababababababababababababababab","sizeBytes":4096,"record":{"store":"uid-of-away","time":"2026-11-22T00:00:00Z","copyOf":"default/c/first-uid-of-f.snap"}}'
           env:
             - name: SOURCE_RAFTSMAN_STORE_ROOT
               value: /source

@@ -72,14 +72,7 @@ spec:
           args:
             - job
             - save
-            - --endpoints=http://c-0.c-peers.default.svc:2379,http://c-1.c-peers.default.svc:2379,http://c-2.c-peers.default.svc:2379
-            - --engine=Embedded
-            - --cluster=c
-            - --key=default/c/n-uid-of-n.snap
-            - --once
-            - --record={"store":"uid-of-s","time":"2026-11-22T00:00:00Z"}
-            - --refuse-others=default/c/n-
-            - --root-password-file=/etc/raftsman/tls/0/password
+            - '{"key":"default/c/n-uid-of-n.snap","endpoints":["http://c-0.c-peers.default.svc:2379","http://c-1.c-peers.default.svc:2379","http://c-2.c-peers.default.svc:2379"],"engine":"Embedded","cluster":"c","once":true,"record":{"store":"uid-of-s","time":"2026-11-22T00:00:00Z"},"refuseOthers":"default/c/n-","rootPasswordFile":"/etc/raftsman/tls/0/password"}'
           env:
             - name: RAFTSMAN_STORE
               value: '{"s3":{"bucket":"snaps","region":"us-east-1","forcePathStyle":false}}'

@@ -72,10 +72,7 @@ spec:
           args:
             - job
             - verify
-            - --key=default/c/n.snap
-            - --engine=Embedded
-            - --highest-of=default/c2/
-            - --checksum=sha-256=q6urq6urq6urq6urq6urq6urq6urq6urq6urq6urq6s=
+            - '{"key":"default/c/n.snap","checksum":"abababababababababababababababababababababababababababababababab","engine":"Embedded","highestOf":"default/c2/"}'
           env:
             - name: RAFTSMAN_STORE
               value: '{"s3":{"bucket":"snaps","region":"us-east-1","forcePathStyle":false}}'

@@ -10,6 +10,7 @@ import { planRestore } from '../../../../src/operator/restores/restore-plan.ts';
 import { observeSafety, safetyName } from '../../../../src/operator/restores/source/safety-snapshot.ts';
 import { hashOf } from '../../../../src/operator/runtime/manifests.ts';
 import { fakeDependencies } from '../../resources/fake-dependencies.ts';
+import { findRequest } from '../../resources/jobs/requests.ts';
 import {
   archiveResult,
   clusterOf,
@@ -26,6 +27,7 @@ import {
   ownerOf,
   recoveryOf,
   restoreOf,
+  runningVerb,
   settings,
   snapshotOf,
   storeOf,
@@ -384,8 +386,8 @@ describe('before the data of a cluster are replaced', () => {
   test('a Job looks for the moment in the members’ own history, and what it finds is recorded', () => {
     const [, create] = actionsOf(look()).filter(({ kind }) => kind !== 'event');
     expect(create).toMatchObject({ kind: 'createJob' });
-    expect(JSON.stringify(create)).toContain('--before-deletion-of=/a');
-    const job = jobOf('r-verify', ownerOf('RaftRestore', 'r'), completeJob);
+    expect(findRequest(create)).toMatchObject({ moment: { kind: 'beforeDeletion', key: '/a' } });
+    const job = jobOf('r-verify', ownerOf('RaftRestore', 'r'), completeJob, runningVerb('moment'));
     const result = {
       key: '',
       revision: 41,
@@ -599,13 +601,18 @@ test('a moment that the present history lacks is looked for on a volume, and res
     memberPods,
   };
   const ended = (name: string, outcome: object) => {
-    const made = jobOf(name, ownerOf('RaftRestore', 'r'), 'error' in outcome ? failedJob() : completeJob);
+    const made = jobOf(
+      name,
+      ownerOf('RaftRestore', 'r'),
+      'error' in outcome ? failedJob() : completeJob,
+      runningVerb('moment'),
+    );
     const job = { ...made, metadata: { ...made.metadata, labels: { ...made.metadata.labels, [LINEAGE]: '2' } } };
     return { jobs: [job], pods: [endedPod(job, JSON.stringify(outcome))] };
   };
   const missing = { error: { code: 'ARCHIVE_MOMENT_MISSING', message: 'it is not there', permanent: true } };
   const second = JSON.stringify(actionsOf(look({ ...known, ...ended('r-verify', missing) })).at(-1));
-  for (const part of ['r-verify-3', '--aside=1', 'data-c-1', 'node-1']) expect(second).toContain(part);
+  for (const part of ['r-verify-3', 'lineages\\":[1]', 'data-c-1', 'node-1']) expect(second).toContain(part);
   expect(completeIn(look({ ...known, ...ended('r-verify-3', missing) }))).toMatchObject({ reason: 'Rejected' });
 
   const result = {
@@ -630,9 +637,17 @@ test('a moment that the present history lacks is looked for on a volume, and res
 describe('a disk with kept data is deleted', () => {
   const owner = ownerOf('RaftRestore', 'r');
   const missing = JSON.stringify({ error: { code: 'ARCHIVE_MOMENT_MISSING', message: 'not there', permanent: true } });
-  const found = JSON.stringify({ key: '', revision: 41, keys: 7, hash: 'h', oldestRevision: 3, newestRevision: 90 });
+  const found = JSON.stringify({
+    key: '',
+    revision: 41,
+    keys: 7,
+    hash: 'h',
+    recordsHash: 5,
+    oldestRevision: 3,
+    newestRevision: 90,
+  });
   const jobWith = (name: string, status: Parameters<typeof jobOf>[2], spec: object) => {
-    const job = jobOf(name, owner, status);
+    const job = jobOf(name, owner, status, runningVerb('moment'));
     return { ...job, metadata: { ...job.metadata, labels: { [LINEAGE]: '2' } }, spec: { ...job.spec, ...spec } };
   };
   const first = jobWith('r-verify', failedJob(), {});

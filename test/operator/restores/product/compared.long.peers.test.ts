@@ -87,11 +87,11 @@ test.concurrent.each(['Consul', 'Nomad', 'Vault'] as const)(
       expect([kind, comparison?.newer]).toEqual([kind, 1]);
     }
     const before = await save(server);
-    const unsent = await runAt(server, 'compare', first, `--before=${before}`);
+    const unsent = await runAt(server, 'compare', first, { before });
     expect(unsent.comparison).toMatchObject({ isApplied: false });
     await runAt(server, 'send', first);
     await until('an answer', () => server.all());
-    const sent = await runAt(server, 'compare', first, `--before=${before}`);
+    const sent = await runAt(server, 'compare', first, { before });
     expect(sent.comparison).toMatchObject({ isApplied: true, missing: 0, newer: 0 });
   },
 );
@@ -127,7 +127,7 @@ test.concurrent('a Nomad without the KMS of the archive passes neither test nor 
   const before = await save(nomad);
   await runAt(nomad, 'send', key);
   nomad.token = old.token;
-  const compare = async () => (await runAt(nomad, 'compare', key, `--before=${before}`)).comparison;
+  const compare = async () => (await runAt(nomad, 'compare', key, { before })).comparison;
   await expect(nomad.all()).rejects.toThrow('500');
   expect(await compare()).toMatchObject({ isApplied: true, keyring: { answer: 'Unusable' } });
   await nomad.restart(keyring);

@@ -125,7 +125,7 @@ test.concurrent.each<[string, Row]>([
   expect(comparison?.hasOtherKeys).toBe(true);
   expect(describeUnsealing(false, seal, comparison?.presentSeal)).toMatch(row.advice);
   const before = await save(vault);
-  await runAt(vault, 'send', old.key, '--force');
+  await runAt(vault, 'send', old.key, { force: true });
   if (row.restart ?? row.unseal) await until('the seal', async () => (await sealStatus(vault)).sealed === true);
   if (row.restart) {
     // The restart is needed.
@@ -135,7 +135,7 @@ test.concurrent.each<[string, Row]>([
   if (row.unseal) expect(await unseal(vault, old.keys, row.unseal === 'migrate')).toBe(true);
   vault.token = old.token;
   expect(await until('the data', () => vault.all())).toEqual({ a: 'of the old one' });
-  const after = await runAt(vault, 'compare', old.key, `--before=${before}`);
+  const after = await runAt(vault, 'compare', old.key, { before });
   expect(after.comparison).toMatchObject({ isApplied: true, isProven: true, missing: 0, newer: 0 });
 });
 
@@ -150,7 +150,7 @@ test.concurrent('the policy of the manual may restore, also an archive with othe
     expect((await runAt(backup, 'compare', one)).comparison).not.toHaveProperty('lack');
   expect(await runAt(backup, 'send', key)).toMatchObject({ key });
   await until('the data', async () => (await vault.all())['a'] === 'right');
-  expect(await runAt(backup, 'send', gone.keys.key, '--force')).toMatchObject({ key: gone.keys.key });
+  expect(await runAt(backup, 'send', gone.keys.key, { force: true })).toMatchObject({ key: gone.keys.key });
 });
 
 test.concurrent('a restore test takes from the Secret what opens this archive, or says what is missing', async () => {

@@ -1,12 +1,15 @@
 /** Runs the Jobs of restores and restore tests as processes, with a store of their own. */
+
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { productPrograms } from '../../../../hack/kubernetes/products.ts';
 import type { Product } from '../../../../src/api/external.ts';
+import type { JobRequest } from '../../../../src/archives/contract/job-requests.ts';
 import type { ArchiveResult, JobFailure } from '../../../../src/archives/contract/job-result.ts';
 import type { Admin } from '../../../engines/products/real-servers.ts';
 import { run } from '../../../member/members.ts';
 import { newFolder } from '../../../setup/folder.ts';
+import { toArguments } from '../../../tools/jobs/job-arguments.ts';
 
 export const store = newFolder();
 type Outcome = ArchiveResult & JobFailure;
@@ -18,9 +21,9 @@ function mountSecret(keys: Readonly<Record<string, string>>): string {
   return folder;
 }
 
-async function runJob(verb: string, key: string, product: Product, args: readonly string[]): Promise<Outcome> {
+async function runJob(request: JobRequest): Promise<Outcome> {
   const log = join(newFolder(), 'outcome');
-  await run(['job', verb, `--key=${key}`, `--engine=${product}`, ...args], {
+  await run(['job', ...toArguments(request)], {
     RAFTSMAN_PROGRESS_PORT: '0',
     RAFTSMAN_STORE: '{"volume":{"claimName":"archives"}}',
     RAFTSMAN_STORE_MOUNT: store,
@@ -29,12 +32,15 @@ async function runJob(verb: string, key: string, product: Product, args: readonl
   return JSON.parse(readFileSync(log, 'utf8'));
 }
 
-export const runAt = (server: Server, verb: 'save' | 'compare' | 'send', key: string, ...more: string[]) =>
-  runJob(verb, key, server.product, [
-    `--endpoints=${server.url}`,
-    `--credentials-dir=${mountSecret({ token: server.token })}`,
+export const runAt = (server: Server, verb: 'save' | 'compare' | 'send', key: string, more = {}) =>
+  runJob({
+    verb,
+    key,
+    engine: server.product,
+    endpoints: [server.url],
+    credentialsDirs: [mountSecret({ token: server.token })],
     ...more,
-  ]);
+  });
 
 let saved = 0;
 
@@ -53,10 +59,13 @@ interface Trying {
 
 export async function tryOut(product: Product, key: string, { secret, program }: Trying = {}): Promise<Outcome> {
   const real = join(await productPrograms(), product.toLowerCase());
-  return runJob('try', key, product, [
-    `--program=${program ?? real}`,
-    ...(secret ? [`--unseal-dir=${mountSecret(secret)}`] : []),
-  ]);
+  return runJob({
+    verb: 'try',
+    key,
+    engine: product,
+    program: program ?? real,
+    unsealDir: secret && mountSecret(secret),
+  });
 }
 
 /**

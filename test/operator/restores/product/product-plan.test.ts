@@ -8,6 +8,7 @@ import type { Live } from '../../../../src/kube/objects.ts';
 import { RESTORE_UID } from '../../../../src/operator/resources/labels.ts';
 import type { AnyRestoreObserved } from '../../../../src/operator/restores/restore-plan.ts';
 import { planRestore } from '../../../../src/operator/restores/restore-plan.ts';
+import { findRequest } from '../../resources/jobs/requests.ts';
 import {
   archiveResult,
   checksumHex,
@@ -20,6 +21,7 @@ import {
   now,
   ownerOf,
   restoreOf,
+  runningVerb,
   settings,
   snapshotOf,
   storeOf,
@@ -87,7 +89,12 @@ function plan(more: Partial<AnyRestoreObserved> = {}) {
 /** A Job of the restore that has ended. It was created a moment ago, as the plan would create it. */
 function ended(name: string, outcome: object, like?: Job) {
   const isFailure = 'error' in outcome;
-  const made = jobOf(name, ownerOf('RaftRestore', 'r'), isFailure ? failedJob() : completeJob);
+  const made = jobOf(
+    name,
+    ownerOf('RaftRestore', 'r'),
+    isFailure ? failedJob() : completeJob,
+    runningVerb(name === 'r-send' ? 'send' : 'compare'),
+  );
   const metadata = { ...made.metadata, annotations: like?.metadata.annotations, creationTimestamp: now.toISOString() };
   const job = { ...made, metadata };
   return { jobs: [job], pods: [endedPod(job, JSON.stringify(outcome), isFailure ? 3 : 0)] };
@@ -121,8 +128,8 @@ describe('before a user has agreed', () => {
   });
 
   test('a Job compares the archive with the servers. Its token is of no use at the API server', () => {
-    const { pod } = plan();
-    expect(pod?.containers[0]?.args.slice(0, 3)).toEqual(['job', 'compare', '--key=a.snap']);
+    const { job, pod } = plan();
+    expect(findRequest(job)).toMatchObject({ verb: 'compare', key: 'a.snap' });
     expect(pod).toMatchObject({
       automountServiceAccountToken: false,
       volumes: expect.arrayContaining([
@@ -284,8 +291,8 @@ describe('once a user has agreed', () => {
   });
 
   test('the archive is sent once: neither Kubernetes nor the operator repeats the Job', () => {
-    const { job, pod } = plan(held({ step: 'Sending', force: true }));
-    expect(pod?.containers[0]?.args).toEqual(expect.arrayContaining(['send', '--force']));
+    const { job } = plan(held({ step: 'Sending', force: true }));
+    expect(findRequest(job)).toMatchObject({ verb: 'send', force: true });
     expect(job?.spec).toMatchObject({ backoffLimit: 0, podFailurePolicy: { rules: [{ action: 'FailJob' }] } });
     const jobs = [jobOf('r-send', ownerOf('RaftRestore', 'r'))];
     const { sending } = plan({ ...held({ step: 'Sending' }), jobs }).status!;
@@ -297,9 +304,10 @@ describe('once a user has agreed', () => {
     ['ENGINE_UNAVAILABLE', 'Comparing'],
     ['JOB_STOPPED', 'Comparing'],
   ])('a Job that fails with %s leads to %s', (code, reason) => {
-    expect(plan({ ...held({ step: 'Sending' }), ...ended('r-send', { error: { code, message: 'why' } }) }).reason).toBe(
-      reason,
-    );
+    expect(
+      plan({ ...held({ step: 'Sending' }), ...ended('r-send', { error: { code, message: 'why', permanent: true } }) })
+        .reason,
+    ).toBe(reason);
   });
 
   test('a Vault that has sealed itself is waited for, with the keys that it needs', () => {
@@ -316,7 +324,7 @@ describe('once a user has agreed', () => {
       safety: elsewhere,
       safetyStore: storeOf('other', true, { s3: { bucket: 'second' } }),
     });
-    expect(pod?.containers[0]?.args).toContain('--before=b.snap');
+    expect(JSON.parse(pod!.containers[0]!.args[2]!)).toMatchObject({ before: 'b.snap' });
     expect(JSON.stringify(pod)).toMatch(/SOURCE_RAFTSMAN_STORE".*snaps.*TARGET_RAFTSMAN_STORE".*second/);
   });
 

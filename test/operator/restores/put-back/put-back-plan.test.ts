@@ -8,6 +8,7 @@ import type { Job } from '../../../../src/kube/kinds.ts';
 import type { Live } from '../../../../src/kube/objects.ts';
 import { holderName } from '../../../../src/operator/resources/replacement/lock.ts';
 import { type AnyRestoreObserved, planRestore } from '../../../../src/operator/restores/restore-plan.ts';
+import { findRequest } from '../../resources/jobs/requests.ts';
 import {
   clusterOf,
   completeJob,
@@ -20,6 +21,7 @@ import {
   now,
   ownerOf,
   restoreOf,
+  runningVerb,
   settings,
   snapshotOf,
 } from '../../resources/objects.ts';
@@ -60,7 +62,7 @@ function decide(restore: Live<RaftRestore>, cluster: RaftClusterStatus = {}, mor
 }
 
 function withJob(status: Job['status'], message?: object, exitCode = 0) {
-  const job = jobOf('r-put-1', ownerOf('RaftRestore', 'r'), status);
+  const job = jobOf('r-put-1', ownerOf('RaftRestore', 'r'), status, runningVerb('put-back'));
   return {
     jobs: [job],
     pods: [message ? endedPod(job, JSON.stringify(message), exitCode) : jobPod(job, { phase: 'Running' })],
@@ -102,7 +104,7 @@ describe('the Job that writes', () => {
     expect(decide(restoreAt({})).kinds).toEqual(['lock']);
     const { kinds, putBack, actions } = decide(restoreAt({}), locked);
     expect([kinds, putBack?.mayHaveWritten]).toEqual([['status', 'createJob'], true]);
-    expect(JSON.stringify(actions)).toContain('"--acknowledge=abc","--base=50"');
+    expect(findRequest(actions)).toMatchObject({ acknowledge: { plan: 'abc', base: 50 } });
   });
 
   test('is followed by three more if it dies, and then the restore says that a part may be written', () => {
@@ -129,8 +131,9 @@ describe('the Job that writes', () => {
       base: 50,
       acknowledge: 'abc',
       comesBack: [],
+      isAtomic: true,
       leftOut: [],
-      written,
+      written: { ...written, lastRevision: 60 },
       warnings: [{ reason: 'RestartNeeded', count: 1 }],
     };
     const end = decide(restoreAt({ mayHaveWritten: true }), locked, withJob(completeJob, { key: '', putBack }));

@@ -5,7 +5,7 @@ import type { RaftCluster, RaftClusterStatus } from '../../../../src/api/cluster
 import { findCondition } from '../../../../src/api/conditions.ts';
 import type { RaftRestore, RaftRestoreStatus } from '../../../../src/api/restore.ts';
 import { timestamp } from '../../../../src/api/timestamp.ts';
-import { toWritten } from '../../../../src/archives/contract/job-result.ts';
+import { toWritten } from '../../../../src/archives/contract/job-outcome.ts';
 import { lineageFrom } from '../../../../src/base/lineage.ts';
 import type { Live } from '../../../../src/kube/objects.ts';
 import { holderName } from '../../../../src/operator/resources/replacement/lock.ts';
@@ -13,6 +13,7 @@ import { listFoldersInUse } from '../../../../src/operator/resources/stores/chan
 import { goalOf } from '../../../../src/operator/restores/in-place/goal.ts';
 import { findChangesPolicy } from '../../../../src/operator/restores/restore-controller.ts';
 import { type AnyRestoreObserved, planRestore } from '../../../../src/operator/restores/restore-plan.ts';
+import { findRequest } from '../../resources/jobs/requests.ts';
 import {
   archiveResult,
   checksumHex,
@@ -27,6 +28,7 @@ import {
   ownerOf,
   policyOf,
   restoreOf,
+  runningVerb,
   settings,
   storeOf,
 } from '../../resources/objects.ts';
@@ -64,12 +66,11 @@ function decide(restore: Live<RaftRestore>, more: Partial<AnyRestoreObserved> = 
   const { actions } = planRestore({ restore, target, store: storeOf(), settings, ...nothing, ...more }, now);
   const status = actions.find((action) => action.kind === 'status')?.status;
   const job = actions.find((action) => action.kind === 'createJob')?.job;
-  const pod = job?.['spec'] as { template: { spec: { containers: { args: string[] }[] } } } | undefined;
   return {
     actions,
     status,
     job: job?.metadata.name,
-    args: pod?.template.spec.containers[0]?.args,
+    request: findRequest(job),
     created: actions.find((action) => action.kind === 'createCluster')?.cluster['spec'],
     complete: findCondition(status?.conditions, 'Complete'),
     verified: findCondition(status?.conditions, 'Verified')?.message,
@@ -78,7 +79,12 @@ function decide(restore: Live<RaftRestore>, more: Partial<AnyRestoreObserved> = 
 
 function ended(name: string, outcome: object) {
   const isFailure = 'error' in outcome;
-  const job = jobOf(name, ownerOf('RaftRestore', 'r'), isFailure ? failedJob() : completeJob);
+  const job = jobOf(
+    name,
+    ownerOf('RaftRestore', 'r'),
+    isFailure ? failedJob() : completeJob,
+    runningVerb(name.startsWith('r-put') ? 'put-back' : 'moment'),
+  );
   return { jobs: [job], pods: [endedPod(job, JSON.stringify(toWritten(outcome as never)), isFailure ? 3 : 0)] };
 }
 
@@ -146,9 +152,13 @@ describe('a running cluster', () => {
   });
 
   test('the Job for the store has a name of its own, and needs the policy no more', () => {
-    const { job, args } = decide(restoreInto(inPlace, deletion, turned), ended('r-verify', compacted));
+    const { job, request } = decide(restoreInto(inPlace, deletion, turned), ended('r-verify', compacted));
     expect(job).toBe('r-verify-5');
-    expect(args).toEqual(expect.arrayContaining(['moment', '--prefix=default/c/', '--before-deletion-of=/a']));
+    expect(request).toMatchObject({
+      verb: 'moment',
+      prefix: 'default/c/',
+      moment: { kind: 'beforeDeletion', key: '/a' },
+    });
   });
 
   test.each([
@@ -204,11 +214,11 @@ describe('keys that are put back', () => {
   ])('a moment that was compacted %s is looked for in the store of the changes', (_, before) => {
     const seen = { ...ended('r-put-1', missing('it is compacted')), changesStoreName: 's' };
     const { status } = decide(restoreInto(keys, deletion, before), seen);
-    const { job, args } = decide(restoreInto(keys, deletion, status), seen);
+    const { job, request } = decide(restoreInto(keys, deletion, status), seen);
     expect(job).toBe('r-put-2');
-    const moment = 'moment' in before ? '--revision=41' : '--before-deletion-of=/a';
-    expect(args).toEqual(expect.arrayContaining(['--prefix=default/c/', moment]));
-    expect(args?.join(' ')).not.toContain('--acknowledge');
+    const moment = 'moment' in before ? { kind: 'revision', revision: 41 } : { kind: 'beforeDeletion', key: '/a' };
+    expect(request).toMatchObject({ prefix: 'default/c/', moment });
+    expect(request).not.toHaveProperty('acknowledge');
   });
 
   test('the Job that writes reads the changes that the plan was made of', () => {
@@ -220,9 +230,11 @@ describe('keys that are put back', () => {
     expect(status?.archive).toEqual(recorded);
     expect(verified).toBe(`archive "${key}" and 34 archived changes after it are whole, and lead to revision 41`);
     const restore = restoreInto(keys, last, { ...status, ...writing });
-    expect(decide(restore, { target: locking(restore) }).args).toEqual(
-      expect.arrayContaining([`--key=${key}`, `--changes=${folder}`, '--revision=41', '--acknowledge=abc']),
-    );
+    expect(decide(restore, { target: locking(restore) }).request).toMatchObject({
+      archive: { key, changes: { folder, until: 41 } },
+      moment: { revision: 41 },
+      acknowledge: { plan: 'abc' },
+    });
   });
 });
 
@@ -239,8 +251,8 @@ test.each([
     revision: 7,
     from: { lineage: 1, revision: 9 },
   };
-  const { args } = decide(restore, { newestOf: cluster({ pastRestores: [past] }) });
-  expect(args).toContainEqual(expect.stringMatching(/^--restores=\d+,oops:7:9$/));
+  const { request } = decide(restore, { newestOf: cluster({ pastRestores: [past] }) });
+  expect(request).toMatchObject({ hints: { restores: { all: [{ name: 'oops', restored: 7, replaced: 9 }] } } });
 });
 
 test('a restore holds its folder of changes until it ends', () => {
@@ -253,7 +265,9 @@ test('a restore holds its folder of changes until it ends', () => {
 
 test('the Job that looks for the last moment is told which revision was archived', () => {
   const report = { folder, archivedRevision: 41, safeUntil: now.toISOString() } as AnyRestoreObserved['report'];
-  expect(decide(restoreInto(inPlace, last), { report }).args).toContain(`--safe=${folder},41,${now.getTime()}`);
+  expect(decide(restoreInto(inPlace, last), { report }).request).toMatchObject({
+    hints: { safe: { folder, revision: 41, time: now.getTime() } },
+  });
 });
 
 describe('a source in another namespace', () => {
@@ -275,9 +289,9 @@ describe('a source in another namespace', () => {
     restoreInto(target, source, target === keys ? { putBack: { step: 'Planning', since: timestamp(now) } } : {});
 
   test.each(cases)('is read without the facts of a local cluster with its name: %#', (target, source) => {
-    const { args } = decide(begun(target, source), local);
-    expect(args).toContain('--prefix=production/c/');
-    expect(args).toEqual(decide(begun(target, source)).args);
+    const { request } = decide(begun(target, source), local);
+    expect(request).toMatchObject({ prefix: 'production/c/' });
+    expect(request).toEqual(decide(begun(target, source)).request);
   });
 
   test.each(cases)('is refused by a store with OwnNamespace: %#', (target, source) => {
@@ -289,9 +303,9 @@ describe('a source in another namespace', () => {
 
   test('naming the own namespace changes nothing', () => {
     const own = { moment: { ...last.moment!, namespace: 'default' } };
-    const { args } = decide(begun(fresh, own), { ...local, store });
-    expect(args).toEqual(decide(begun(fresh, last), local).args);
-    expect(args).not.toEqual(decide(begun(fresh, last)).args);
+    const { request } = decide(begun(fresh, own), { ...local, store });
+    expect(request).toEqual(decide(begun(fresh, last), local).request);
+    expect(request).not.toEqual(decide(begun(fresh, last)).request);
   });
 });
 
@@ -305,7 +319,7 @@ describe.each([
   const create = (more = {}) =>
     decide(restoreInto(inPlace, source), { target, ...more }).actions.find((one) => one.kind === 'createJob')?.job;
   const existing = (job: ReturnType<typeof create>) => {
-    const live = jobOf('r-verify', ownerOf('RaftRestore', 'r'));
+    const live = jobOf('r-verify', ownerOf('RaftRestore', 'r'), {}, {});
     return { jobs: [{ ...live, metadata: { ...live.metadata, annotations: job!.metadata.annotations } }] };
   };
   const withResources = (resources: object) => ({ spec: { template: { spec: { containers: [{ resources }] } } } });

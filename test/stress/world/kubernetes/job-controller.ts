@@ -12,9 +12,9 @@ import {
   type Command,
   commandOf,
   type Exit,
-  flagIn,
   JOB_NAME,
   type PodTemplate,
+  requestIn,
   type WholePod,
   wholePods,
 } from './pod-spec.ts';
@@ -118,7 +118,7 @@ export function runJobs(
     const running = [{ name: JOB_CONTAINER, state: { running: { startedAt } } }];
     api.setStatus(wholePods, pod, { phase: 'Running', podIP: '10.9.9.9', containerStatuses: running });
     // A put-back takes long enough for deeds to meet it, before and after its writes.
-    const writesPlan = flagIn(spec.containers[0]!, 'acknowledge') !== undefined;
+    const writesPlan = 'acknowledge' in requestIn(spec.containers[0]!);
     await life.pass(ground.between(500, writesPlan ? 15_000 : 2500));
     const command = commandOf(api, name, spec.containers[0]!)!;
     let exit = program(command, machine, owner);

@@ -1,4 +1,5 @@
 /** The parts of a pod's spec that the model obeys. */
+import { type JobRequest, parseRequest } from '../../../../src/archives/contract/job-requests.ts';
 import { configMaps, type Pod, pods } from '../../../../src/kube/kinds.ts';
 import type { ObjectMeta, ResourceType } from '../../../../src/kube/objects.ts';
 import { type ApiServer, namespace } from './api-server.ts';
@@ -62,6 +63,12 @@ export function commandOf(api: ApiServer, pod: string, container: Container): Co
 
 export function flagIn({ args }: Pick<Command, 'args'>, name: string): string | undefined {
   return args.findLast((argument) => argument.startsWith(`--${name}=`))?.slice(name.length + 3);
+}
+
+export function requestIn({ args }: Pick<Command, 'args'>): JobRequest {
+  const request = parseRequest(args.slice(1));
+  if (typeof request === 'string') throw new Error(request);
+  return request;
 }
 
 /** The Job controller puts this label on its pods. */

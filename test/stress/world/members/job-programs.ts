@@ -1,16 +1,19 @@
 /** What `raftsman job` does in Jobs, and the bucket with the archives. */
 
 import type { FoundBackups } from '../../../../src/archives/contract/found-backups.ts';
-import { type ArchiveResult, exitStatus, type JobOutcome } from '../../../../src/archives/contract/job-result.ts';
+import { exitStatus } from '../../../../src/archives/contract/job-outcome.ts';
+import type { RequestOf } from '../../../../src/archives/contract/job-requests.ts';
+import type { ArchiveResult } from '../../../../src/archives/contract/job-result.ts';
 import { findAtTime } from '../../../../src/archives/moments/find-moment.ts';
 import { decodeTimes, joinTimes } from '../../../../src/base/revision-times.ts';
 import { dataFolder } from '../../../../src/engines/member-containers.ts';
 import { profileOf } from '../../../../src/engines/register.ts';
 import { asideName } from '../../../../src/member/storage/aside-folders.ts';
+import type { JobOutcome } from '../../../tools/jobs/job-arguments.ts';
 import type { Ground } from '../ground.ts';
 import type { JobProgram } from '../kubernetes/job-controller.ts';
 import type { Machine } from '../kubernetes/machine.ts';
-import { type Command, type Exit, flagIn } from '../kubernetes/pod-spec.ts';
+import { type Command, type Exit, requestIn } from '../kubernetes/pod-spec.ts';
 import type { Modelled } from '../kubernetes/volume.ts';
 import { upTo } from './history.ts';
 import { MemberData } from './member-data.ts';
@@ -74,7 +77,7 @@ export function jobPrograms(
     return leader.data;
   }
 
-  function save(command: Command, key: string): ArchiveResult {
+  function save(command: Command, { key, cluster }: RequestOf<'save'>): ArchiveResult {
     const archives = bucket.reach(command.env);
     const { state, last, clusterId, engine, fileBytes } = leaderData();
     const { areOn, names } = state.users;
@@ -91,7 +94,7 @@ export function jobPrograms(
       engine,
       engineVersion: profileOf('Etcd').defaultVersion,
       clusterId,
-      cluster: flagIn(command, 'cluster')!,
+      cluster,
       users: { enabled: areOn, root: names },
     };
     if (!archives.has(key)) {
@@ -102,21 +105,20 @@ export function jobPrograms(
   }
 
   /** A time is resolved by the samples that the operator has given to the Job. */
-  function revisionFor(command: Command, newest: number): number {
-    const [asked, at] = [flagIn(command, 'revision'), flagIn(command, 'time')];
-    if (asked !== undefined) return Number(asked);
-    if (at === undefined) throw story.lack('a moment that is neither a revision nor a time');
-    const samples = decodeTimes(flagIn(command, 'times')?.split(',').map(Number));
-    return findAtTime(joinTimes([...samples, { time: time.now(), revision: newest }], newest), Date.parse(at)).revision;
+  function revisionFor({ moment, times }: RequestOf<'moment' | 'put-back'>, newest: number): number {
+    if (moment?.kind === 'revision') return moment.revision;
+    if (moment?.kind !== 'time') throw story.lack('a moment that is neither a revision nor a time');
+    const samples = decodeTimes(times);
+    return findAtTime(joinTimes([...samples, { time: time.now(), revision: newest }], newest), moment.time).revision;
   }
 
   /** In the members' history, and then in the lineages that the machine keeps aside. */
-  function findMoment(command: Command, machine: Machine | undefined) {
+  function findMoment(request: RequestOf<'moment' | 'put-back'>, machine: Machine | undefined) {
     const places: { readonly state: State; readonly lineage?: number }[] = [{ state: leaderData().state }];
-    for (const lineage of flagIn(command, 'aside')?.split(',').map(Number) ?? [])
+    for (const lineage of request.aside?.lineages ?? [])
       for (const [, file] of machine!.volume.files(`${dataFolder}/${asideName(lineage)}`))
         if (file instanceof MemberData) places.push({ state: file.state, lineage });
-    const revision = revisionFor(command, places[0]!.state.revision);
+    const revision = revisionFor(request, places[0]!.state.revision);
     const { state, lineage } = places.find((place) => hasRevision(place.state, revision)) ?? {};
     if (!state) throw coded('ARCHIVE_MOMENT_MISSING', `the members lack revision ${revision}`);
     const range = {
@@ -137,18 +139,23 @@ export function jobPrograms(
     throw coded('ARCHIVE_MOMENT_MISSING', 'the store lacks the moment');
   }
 
-  function runPutBack(command: Command, machine: Machine | undefined, restore: string): JobOutcome {
-    const key = flagIn(command, 'key');
-    if (flagIn(command, 'prefix') !== undefined) searchStore(command);
-    const source = key === undefined ? findMoment(command, machine) : bucket.read(command.env, key).result;
-    return putBack(command, { ...source, revision: source.revision! }, leaderData().state, (plan) => {
+  function runPutBack(
+    command: Command,
+    request: RequestOf<'put-back'>,
+    machine: Machine | undefined,
+    restore: string,
+  ): JobOutcome {
+    const key = request.archive?.key;
+    if (request.prefix !== undefined) searchStore(command);
+    const source = key === undefined ? findMoment(request, machine) : bucket.read(command.env, key).result;
+    return putBack(request, { ...source, revision: source.revision! }, leaderData().state, (plan) => {
       if (!writePlan(restore, plan)) throw coded('PUT_BACK_NOT_WRITABLE', 'the cluster takes no writes');
       return leaderData().state.revision;
     });
   }
 
   function findNewest(command: Command): Archive | undefined {
-    const prefix = flagIn(command, 'prefix') ?? '';
+    const prefix = (requestIn(command) as RequestOf<'moment'>).prefix ?? '';
     return [...bucket.reach(command.env).values()].findLast(({ result }) => result.key.startsWith(prefix));
   }
 
@@ -175,21 +182,34 @@ export function jobPrograms(
   }
 
   function perform(command: Command, machine: Machine | undefined, owner: string): JobOutcome {
-    const [, verb] = command.args;
-    const key = flagIn(command, 'key') ?? '';
-    if (verb === 'save') return save(command, key);
-    if (verb === 'put-back') return runPutBack(command, machine, owner);
-    if (verb === 'survey') return { key, backups: survey(command) };
-    if (verb === 'moment' && command.args.includes('--last')) return findLastMoment(command);
-    if (verb === 'verify') return bucket.read(command.env, key).result;
-    if (verb === 'moment' && flagIn(command, 'endpoints') !== undefined) return findMoment(command, machine);
-    if (verb === 'moment') return searchStore(command);
-    if (verb !== 'delete' && verb !== 'note' && verb !== 'check' && verb !== 'find') throw story.lack(`job ${verb}`);
-    const archives = bucket.reach(command.env);
-    if (verb === 'delete') archives.delete(key);
-    // Without a trial's result, each new operator would take a working store for unchecked.
-    if (flagIn(command, 'trial') !== undefined) return { key, trial: { lists: true, ranges: true, writeOnce: true } };
-    return (verb === 'find' && findNewest(command)?.result) || { key };
+    const request = requestIn(command);
+    switch (request.verb) {
+      case 'save':
+        return save(command, request);
+      case 'put-back':
+        return runPutBack(command, request, machine, owner);
+      case 'survey':
+        return { backups: survey(command) };
+      case 'verify':
+        return bucket.read(command.env, request.key).result;
+      case 'moment':
+        if (request.moment.kind === 'last') return findLastMoment(command);
+        return request.endpoints ? findMoment(request, machine) : searchStore(command);
+      case 'find':
+        return findNewest(command)?.result ?? { key: '' };
+      case 'delete':
+        bucket.reach(command.env).delete(request.key);
+        return { key: request.key };
+      case 'note':
+        bucket.reach(command.env);
+        return { key: 'key' in request ? request.key : '' };
+      case 'check':
+        bucket.reach(command.env);
+        // Without a trial's result, each new operator would take a working store for unchecked.
+        return request.trial ? { trial: { lists: true, ranges: true, writeOnce: true } } : {};
+      default:
+        throw story.lack(`job ${request.verb}`);
+    }
   }
 
   return (command, machine, owner) => {

@@ -17,11 +17,13 @@ import { type Single, startSingle } from '../../../etcd/single.ts';
 import { everyKey, openData } from '../../../member/data.ts';
 import { newFolder } from '../../../setup/folder.ts';
 import { archivesPrefix, type Followed, follow } from '../followed-member.ts';
+import { lastMoment } from '../job-arguments.ts';
 import { jobsOf } from '../store-jobs.ts';
 import { startMember } from './rebuilt-moments.ts';
 
-const roomy = '--compact-above=1000000000';
-const moment = ['moment', `--prefix=${archivesPrefix}`, '--last'];
+const compactAbove = 1e9;
+const roomy = `--compact-above=${compactAbove}`;
+const moment = { verb: 'moment', prefix: archivesPrefix, moment: lastMoment } as const;
 let source: Single;
 let followed: Followed;
 let base: ArchiveResult;
@@ -43,7 +45,7 @@ beforeAll(async () => {
   client.close();
   await followed.archived(source.keyValues.revision);
   await followed.stop();
-  found = (await followed.job(...moment, roomy)).outcome as ArchiveResult;
+  found = (await followed.job({ ...moment, compactAbove })).outcome as ArchiveResult;
 });
 afterAll(async () => {
   await followed?.stop();
@@ -75,7 +77,7 @@ const fetchMoment = (limit = roomy) => fetch(`--changes=${found.changes!.folder}
 
 describe('a short history', () => {
   test('changes none of the digests', async () => {
-    const { hash, keys, recordsHash } = (await followed.job(...moment)).outcome as ArchiveResult;
+    const { hash, keys, recordsHash } = (await followed.job(moment)).outcome as ArchiveResult;
     expect(found).toMatchObject({ hash, keys, recordsHash });
     const ofMember = await source.keyValues.hashKeys(0, { withRecordsHash: true });
     expect(ofMember).toMatchObject({ revision: found.revision, hash, keys, recordsHash });
@@ -169,7 +171,7 @@ describe('an archive that was verified before', () => {
     const copy = newFolder();
     cpSync(followed.folder, copy, { recursive: true });
     const job = jobsOf({ volume: { claimName: 'claim' } }, volumeStore(copy).env, newFolder());
-    await job('verify', `--key=${base.key}`, '--note=Checksum');
+    await job({ verb: 'verify', key: base.key, note: 'Checksum' });
     await change(join(copy, base.key), damage);
     const checksum = createHash('sha256')
       .update(readFileSync(join(copy, base.key)))
@@ -177,7 +179,7 @@ describe('an archive that was verified before', () => {
     await change(join(copy, keyOfFacts(base.key)!), (text) =>
       Buffer.from(JSON.stringify({ ...JSON.parse(`${text}`), ...facts(checksum) })),
     );
-    return (await job(...moment, roomy)).outcome;
+    return (await job({ ...moment, compactAbove })).outcome;
   }
   const refused = { error: { message: expect.stringContaining('state.bin') } };
   /** Only the SHA-256 of the state shows this, since the last bytes of a state are not used. */

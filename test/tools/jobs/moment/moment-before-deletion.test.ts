@@ -1,4 +1,5 @@
 /** The moment before a deletion that Kubernetes makes in steps, as Jobs find it and as `archive log` advises it. */
+
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from '@jest/globals';
@@ -9,6 +10,7 @@ import { saveAs } from '../../../etcd/saved.ts';
 import { type Single, startSingle } from '../../../etcd/single.ts';
 import { newFolder } from '../../../setup/folder.ts';
 import { archive } from '../../archive/run.ts';
+import { beforeDeletion } from '../job-arguments.ts';
 import { jobsOf, type StoreJob } from '../store-jobs.ts';
 
 let folder: string;
@@ -36,8 +38,8 @@ async function write(...steps: readonly (Buffer | 'delete' | 'other')[]): Promis
     else await client.put(step === 'other' ? { key: Buffer.from('/other') } : { key, value: step });
   }
 }
-const find = async (source = `--endpoints=${member.url}`) =>
-  (await job('moment', source, '--before-deletion-of=/ns')).outcome;
+const find = async (source: object = { endpoints: [member.url] }) =>
+  (await job({ verb: 'moment', ...source, moment: beforeDeletion('/ns') })).outcome;
 const refusal = (text: string) => ({
   error: { code: 'ARCHIVE_MOMENT_MISSING', message: expect.stringContaining(text) },
 });
@@ -46,7 +48,7 @@ const advice = async (...flags: string[]) =>
 
 async function save(name: string, hour: number): Promise<string> {
   const saved = `ns/demo/${name}-0badcafe.snap`;
-  expect((await job('save', `--endpoints=${member.url}`, `--key=${saved}`)).status).toBe(0);
+  expect((await job({ verb: 'save', endpoints: [member.url], key: saved })).status).toBe(0);
   const facts = join(folder, saved.replace(/snap$/, 'json'));
   const createdAt = new Date(Date.UTC(2026, 0, 1, hour)).toISOString();
   await writeFile(facts, JSON.stringify({ ...JSON.parse(await readFile(facts, 'utf8')), createdAt }));
@@ -110,9 +112,9 @@ test('an older archive gives the beginning of the same deletion, and never an ea
   await client.compact(6);
   await write('delete');
   await save('c', 3);
-  expect(await find('--prefix=ns/demo/')).toMatchObject({ key: middle, revision: 4 });
+  expect(await find({ prefix: 'ns/demo/' })).toMatchObject({ key: middle, revision: 4 });
   await writeFile(join(folder, middle), 'damaged');
-  expect(await find('--prefix=ns/demo/')).toMatchObject(refusal('had begun to delete key "/ns" by revision 5'));
+  expect(await find({ prefix: 'ns/demo/' })).toMatchObject(refusal('had begun to delete key "/ns" by revision 5'));
 });
 
 test('of an encrypted value that was changed, the result says what it cannot know', async () => {

@@ -1,4 +1,5 @@
 /** Jobs that take a moment behind a snapshot, from what the real follower has archived. */
+
 import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
@@ -9,7 +10,9 @@ import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { formatChangeKey } from '../../../../src/archives/changes/change-keys.ts';
 import { listChanges } from '../../../../src/archives/changes/list-changes.ts';
 import { openChanges } from '../../../../src/archives/changes/read-range.ts';
+import type { Hints, RequestOf } from '../../../../src/archives/contract/job-requests.ts';
 import type { ArchiveResult, JobFailure, PutBackResult } from '../../../../src/archives/contract/job-result.ts';
+import type { Moment } from '../../../../src/archives/format/moment.ts';
 import { HEADER_BYTES } from '../../../../src/archives/state/rebuild/padded-state.ts';
 import type { EtcdClient } from '../../../../src/etcd/client.ts';
 import { authMethods } from '../../../../src/etcd/methods.ts';
@@ -25,6 +28,7 @@ import { newFolder } from '../../../setup/folder.ts';
 import { compiled, mainFile } from '../../../setup/program.ts';
 import { until } from '../../../setup/until.ts';
 import { archivesPrefix, type Followed, follow } from '../followed-member.ts';
+import { atRevision, atTime, beforeDeletion, lastMoment } from '../job-arguments.ts';
 import { jobsOf, type StoreJob } from '../store-jobs.ts';
 
 let member: Single;
@@ -36,7 +40,8 @@ let folder: string;
 let quietTime: string;
 /** What the member held at each revision. */
 const held = new Map<number, { revision: number; keys: number; hash: string }>();
-const prefix = `--prefix=${archivesPrefix}`;
+const prefix = archivesPrefix;
+const afterOops = (restored: number) => ({ restores: { since: 1, all: [{ name: 'oops', restored, replaced: 8 }] } });
 
 /** Each revision gets an object of its own. */
 async function write(change: Promise<unknown>): Promise<void> {
@@ -62,7 +67,7 @@ beforeAll(async () => {
   await addRole('after');
   await put('/shop/b'); // 5
   await put('/shop/c'); // 6
-  // Times in flags and samples count in whole seconds.
+  // Times in requests and samples count in whole seconds.
   const time = Math.ceil(Date.now() / 1000) * 1000 + 1000;
   await until('the next second', () => Date.now() > time + 1000);
   quietTime = new Date(time).toISOString();
@@ -89,49 +94,50 @@ function copyStore() {
 }
 
 describe('moment', () => {
-  const find = async (...flags: string[]) => (await followed.job('moment', prefix, ...flags)).outcome as ArchiveResult;
+  const find = async (moment: Moment, hints?: Hints) =>
+    (await followed.job({ verb: 'moment', prefix, moment, hints })).outcome as ArchiveResult;
 
   test.each([
-    ['a revision', () => '--revision=5', 5, 1],
-    ['a time', () => `--time=${quietTime}`, 6, 2],
-    ['a deletion', () => '--before-deletion-of=/shop/a', 6, 2],
-    ['the last one', () => '--last', 8, 6],
-  ])('finds %s behind the snapshot, and counts the changes that lead there', async (_, flag, revision, count) => {
+    ['a revision', () => atRevision(5), 5, 1],
+    ['a time', () => atTime(quietTime), 6, 2],
+    ['a deletion', () => beforeDeletion('/shop/a'), 6, 2],
+    ['the last one', () => lastMoment, 8, 6],
+  ])('finds %s behind the snapshot, and counts the changes that lead there', async (_, moment, revision, count) => {
     const { key, checksum } = base;
-    const found = await find(flag());
+    const found = await find(moment());
     expect(found).toMatchObject({ key, checksum, ...held.get(revision), changes: { folder, count } });
   });
 
   test.each([
-    ['--revision=4', 4],
-    ['--before-deletion-of=/early', 2],
-  ])('names no changes for %s, which the snapshot has itself', async (flag, revision) => {
-    const found = await find(flag);
+    [atRevision(4), 4],
+    [beforeDeletion('/early'), 2],
+  ])('names no changes for %j, which the snapshot has itself', async (moment, revision) => {
+    const found = await find(moment);
     expect(found).toMatchObject({ ...held.get(revision), stateBytes: base.stateBytes });
     expect(found).not.toHaveProperty('changes');
   });
 
   test('dates the last moment by the end of the archived changes, unless it restores less than these', async () => {
     const time = Date.now();
-    const safe = `--safe=${folder},8,${time}`;
-    expect(await find('--last', safe)).toMatchObject({ revision: 8, reachedAt: new Date(time).toISOString() });
-    const { reachedAt } = await find('--last', safe, '--restores=1,oops:6:8');
+    const safe = { folder, revision: 8, time };
+    expect(await find(lastMoment, { safe })).toMatchObject({ revision: 8, reachedAt: new Date(time).toISOString() });
+    const { reachedAt } = await find(lastMoment, { safe, ...afterOops(6) });
     expect(Date.parse(reachedAt!)).toBeLessThanOrEqual(Date.parse(quietTime));
   });
 
   test('takes the last revision that no restore has given up', async () => {
-    expect(await find('--last', '--restores=1,oops:6:8')).toMatchObject({ ...held.get(6), changes: { count: 2 } });
+    expect(await find(lastMoment, afterOops(6))).toMatchObject({ ...held.get(6), changes: { count: 2 } });
   });
 
   test('leaves a message with `checksum` only if the snapshot alone has the data', async () => {
-    expect(JSON.parse(formatTerminationMessage(await find('--last')))).not.toHaveProperty('checksum');
-    expect(JSON.parse(formatTerminationMessage(await find('--revision=4')))).toHaveProperty('checksum');
+    expect(JSON.parse(formatTerminationMessage(await find(lastMoment)))).not.toHaveProperty('checksum');
+    expect(JSON.parse(formatTerminationMessage(await find(atRevision(4))))).toHaveProperty('checksum');
   });
 });
 
-describe('find --newest', () => {
-  const find = async (job: StoreJob, ...flags: string[]) => {
-    const { outcome } = await job('find', '--newest', prefix, ...flags);
+describe('find, for the newest archive', () => {
+  const find = async (job: StoreJob, hints?: Hints) => {
+    const { outcome } = await job({ verb: 'find', newest: { hints }, prefix });
     expect(outcome).toMatchObject({ key: base.key, revision: 4 });
     return (outcome as ArchiveResult).changesReach;
   };
@@ -148,22 +154,24 @@ describe('find --newest', () => {
   });
 
   test('does not tell of changes that a restore has given up', async () => {
-    expect(await find(followed.job, '--restores=1,oops:4:8')).toBeUndefined();
+    expect(await find(followed.job, afterOops(4))).toBeUndefined();
   });
 });
 
 test('put-back brings back keys that only the archived changes have, from the moment that its plan has named', async () => {
   const { env } = volumeStore(followed.folder);
   const job = jobsOf({ volume: { claimName: 'claim' } }, { ...env, RAFTSMAN_CHECK_AFTER_MS: '0' }, newFolder());
-  const putBack = async (...flags: string[]) =>
-    (await job('put-back', `--endpoints=${member.url}`, '--selection={"keys":{"prefix":"/shop/"}}', ...flags))
+  const putBack = async (more: Partial<RequestOf<'put-back'>>) =>
+    (await job({ verb: 'put-back', endpoints: [member.url], selection: { keys: { prefix: '/shop/' } }, ...more }))
       .outcome as PutBackResult;
-  expect(await putBack(prefix, '--last', '--restores=1,oops:5:8')).toMatchObject({ putBack: { revision: 5 } });
-  const plan = await putBack(prefix, '--before-deletion-of=/shop/c');
+  expect(await putBack({ prefix, moment: lastMoment, hints: afterOops(5) })).toMatchObject({
+    putBack: { revision: 5 },
+  });
+  const plan = await putBack({ prefix, moment: beforeDeletion('/shop/c') });
   const { key, checksum } = base;
   expect(plan).toMatchObject({ key, checksum, changes: { folder, count: 2 }, putBack: { revision: 6 } });
-  const source = [`--key=${key}`, `--checksum=${checksum}`, `--changes=${folder}`, '--revision=6'];
-  const done = await putBack(...source, `--acknowledge=${plan.putBack.acknowledge}`, `--base=${plan.putBack.base}`);
+  const source = { archive: { key, checksum, changes: { folder, until: 6 } }, moment: atRevision(6) };
+  const done = await putBack({ ...source, acknowledge: { plan: plan.putBack.acknowledge, base: plan.putBack.base } });
   expect(done).toMatchObject({ changes: plan.changes, putBack: { written: { count: 3 } } });
   const { kvs } = await client.range({ key: Buffer.from('/shop/'), rangeEnd: Buffer.from('/shop0') });
   expect(kvs.map(({ value }) => Buffer.from(value).toString())).toEqual(
@@ -185,7 +193,7 @@ describe('fetch', () => {
     expect(outcome).toMatchObject({ revision: 6, stateBytes, changes: { folder, count: 2 } });
     expect(outcome).not.toHaveProperty('hash');
     // A restore compares this with quota and disk before it creates anything.
-    expect((await followed.job('moment', prefix, '--revision=6')).outcome).toMatchObject({
+    expect((await followed.job({ verb: 'moment', prefix, moment: atRevision(6) })).outcome).toMatchObject({
       dbSizeInUse: stateBytes - HEADER_BYTES,
     });
     const { store, sections } = await restoreStore([readFileSync(output)]);
@@ -296,11 +304,13 @@ test('the pod of a member, which has no temporary folder, takes changes that are
 });
 
 test.each([
-  ['fetch --key=a --output=b --changes=c', '--changes needs --until'],
-  ['fetch --key=a --output=b --until=5', '--until needs --changes'],
-  ['fetch --key=a --output=b --changes=c --until=last', '--until must be a revision, not "last"'],
-  ['put-back --endpoints=a --selection=b --key=c --changes=d', '--changes needs --revision'],
-  ['put-back --endpoints=a --selection=b --prefix=c --changes=d --revision=5', '--changes needs --key'],
+  ['fetch --key=a --output=b --changes=c', 'fetch.changes.until must be integer'],
+  ['fetch --key=a --output=b --until=5', 'fetch.changes.folder is missing'],
+  ['fetch --key=a --output=b --changes=c --until=last', 'fetch.changes.until must be integer'],
+  [
+    'put-back {"endpoints":["a"],"selection":{},"archive":{"key":"c","changes":{"folder":"d"}}}',
+    'put-back.archive.changes.until is missing',
+  ],
   ['prepare --data-dir=a --key=b --changes=c', '--changes needs --key and --until'],
   ['prepare --data-dir=a --key=b --changes=c --until=last', '--until must be a revision, not "last"'],
 ])('%s is wrong usage', async (line, message) => {

@@ -1,14 +1,19 @@
 /** Jobs that find a moment of a cluster's past, in its archives or in a running member. */
+
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import type { EngineType } from '../../../../src/api/engine.ts';
+import { parseRequest } from '../../../../src/archives/contract/job-requests.ts';
 import type { JobFailure } from '../../../../src/archives/contract/job-result.ts';
+import type { Moment } from '../../../../src/archives/format/moment.ts';
 import { findAtTime } from '../../../../src/archives/moments/find-moment.ts';
 import { encodeTimes } from '../../../../src/base/revision-times.ts';
 import type { EtcdClient } from '../../../../src/etcd/client.ts';
 import { patientClient } from '../../../etcd/client.ts';
 import { type Single, startSingle } from '../../../etcd/single.ts';
 import { newFolder } from '../../../setup/folder.ts';
+import { atRevision, atTime, beforeDeletion, lastMoment } from '../job-arguments.ts';
 import { jobsOf, type StoreJob } from '../store-jobs.ts';
 
 let folder: string;
@@ -43,7 +48,7 @@ beforeAll(async () => {
     ...times: readonly (readonly [time: number, revision: number])[]
   ) => {
     const list = encodeTimes(times.map(([time, revision]) => ({ time, revision })));
-    const { status } = await job('save', `--endpoints=${member.url}`, `--key=${key}`, `--times=${list}`);
+    const { status } = await job({ verb: 'save', endpoints: [member.url], key, times: list });
     expect(status).toBe(0);
     const facts = join(folder, key.replace(/snap$/, 'json'));
     const createdAt = new Date(at(takenAt)).toISOString();
@@ -71,14 +76,14 @@ afterAll(async () => {
   await member.close();
 });
 
-const find = (...flags: string[]) => job('moment', '--prefix=ns/demo/', ...flags);
-async function expectFound(flag: string, key: string, revision: number, more: object = {}) {
-  const { status, outcome } = await find(flag);
+const find = (moment: Moment, engine?: EngineType) => job({ verb: 'moment', prefix: 'ns/demo/', moment, engine });
+async function expectFound(moment: Moment, key: string, revision: number, more: object = {}) {
+  const { status, outcome } = await find(moment);
   expect(outcome).toMatchObject({ key, revision, ...held.get(revision), ...more });
   expect(status).toBe(0);
 }
-async function expectRefused(flag: string, ...messages: string[]) {
-  const { status, outcome } = await find(flag);
+async function expectRefused(moment: Moment, ...messages: string[]) {
+  const { status, outcome } = await find(moment);
   const { code, message } = (outcome as JobFailure).error;
   expect([status, code]).toEqual([3, 'ARCHIVE_MOMENT_MISSING']);
   for (const each of messages) expect(message).toContain(each);
@@ -86,77 +91,75 @@ async function expectRefused(flag: string, ...messages: string[]) {
 
 describe('in archives', () => {
   test('a revision is found in the archive that has it, with the data of that revision', async () => {
-    for (const revision of [2, 3, 4, 5]) await expectFound(`--revision=${revision}`, first, revision);
-    for (const revision of [6, 7, 8]) await expectFound(`--revision=${revision}`, second, revision);
-    for (const revision of [9, 12]) await expectFound(`--revision=${revision}`, third, revision);
-    await expectFound('--last', third, 12, { oldestRevision: 8, newestRevision: 12 });
-    await expectRefused(
-      '--revision=13',
-      'no archive was taken after revision 13',
-      third,
-      'take a snapshot of it first',
-    );
+    for (const revision of [2, 3, 4, 5]) await expectFound(atRevision(revision), first, revision);
+    for (const revision of [6, 7, 8]) await expectFound(atRevision(revision), second, revision);
+    for (const revision of [9, 12]) await expectFound(atRevision(revision), third, revision);
+    await expectFound(lastMoment, third, 12, { oldestRevision: 8, newestRevision: 12 });
+    await expectRefused(atRevision(13), 'no archive was taken after revision 13', third, 'take a snapshot of it first');
   });
 
   test('the newest deletion of a key counts, also if only an older archive has it', async () => {
-    await expectFound('--before-deletion-of=/shop', second, 6, {
+    await expectFound(beforeDeletion('/shop'), second, 6, {
       notes: [expect.stringContaining(`${third}: key "/shop" was not deleted`)],
     });
-    await expectFound('--before-deletion-of=/a', third, 11, {
+    await expectFound(beforeDeletion('/a'), third, 11, {
       notes: ['key "/a" was deleted at revisions 10, 12. The last deletion counts'],
     });
-    await expectRefused('--before-deletion-of=/none', 'key "/none" was not deleted between revision 8 and revision 12');
+    await expectRefused(beforeDeletion('/none'), 'key "/none" was not deleted between revision 8 and revision 12');
   });
 
   test('a time is the newest revision that was certainly reached by then', async () => {
-    await expectFound('--time=2026-12-01T10:07:00Z', first, 4, { reachedAt: '2026-12-01T10:05:00.000Z' });
+    await expectFound(atTime('2026-12-01T10:07:00Z'), first, 4, { reachedAt: '2026-12-01T10:05:00.000Z' });
     // The archive before tells that revision 5 was reached by 11:00.
-    await expectFound('--time=2026-12-01T11:05:00Z', second, 5, { reachedAt: '2026-12-01T11:00:00.000Z' });
-    await expectFound('--time=2026-12-01T12:35:00Z', second, 7);
-    await expectRefused('--time=2026-12-01T14:30:00Z', 'no archive was taken after that time');
+    await expectFound(atTime('2026-12-01T11:05:00Z'), second, 5, { reachedAt: '2026-12-01T11:00:00.000Z' });
+    await expectFound(atTime('2026-12-01T12:35:00Z'), second, 7);
+    await expectRefused(atTime('2026-12-01T14:30:00Z'), 'no archive was taken after that time');
   });
 
-  test.each(['Embedded', 'Etcd'])('the result tells of the whole archive what verify tells, for %s', async (engine) => {
-    const verified = await job('verify', `--key=${third}`, `--engine=${engine}`);
-    const { outcome } = await find('--last', `--engine=${engine}`);
-    expect(verified.outcome).toMatchObject({ checksum: expect.any(String), stateBytes: expect.any(Number) });
-    expect(outcome).toMatchObject({ ...verified.outcome });
-  });
+  test.each(['Embedded', 'Etcd'] as const)(
+    'the result tells of the whole archive what verify tells, for %s',
+    async (engine) => {
+      const verified = await job({ verb: 'verify', key: third, engine });
+      const { outcome } = await find(lastMoment, engine);
+      expect(verified.outcome).toMatchObject({ checksum: expect.any(String), stateBytes: expect.any(Number) });
+      expect(outcome).toMatchObject({ ...verified.outcome });
+    },
+  );
 
   test('a damaged archive is passed over if another one has the moment', async () => {
     const path = join(folder, third);
     const bytes = await readFile(path);
     await writeFile(path, bytes.subarray(0, -20));
-    await expectFound('--last', second, 8, { notes: [expect.stringContaining(`${third}: `)] });
+    await expectFound(lastMoment, second, 8, { notes: [expect.stringContaining(`${third}: `)] });
     await writeFile(path, bytes);
   });
 
   test('archives without facts beside them do as well', async () => {
     for (const key of [first, second, third]) await rm(join(folder, key.replace(/snap$/, 'json')));
-    await expectFound('--revision=7', second, 7);
+    await expectFound(atRevision(7), second, 7);
   });
 
   test('a cluster without archives is named', async () => {
-    const { outcome } = await job('moment', '--prefix=ns/none/', '--last');
+    const { outcome } = await job({ verb: 'moment', prefix: 'ns/none/', moment: lastMoment });
     expect((outcome as JobFailure).error.message).toContain('has no archive of ns/none');
   });
 });
 
 test('in a running member', async () => {
-  const of = (...flags: string[]) => job('moment', `--endpoints=${member.url}`, ...flags);
-  expect(await of('--before-deletion-of=/a')).toMatchObject({
+  const of = (moment: Moment, times?: number[]) => job({ verb: 'moment', endpoints: [member.url], moment, times });
+  expect(await of(beforeDeletion('/a'))).toMatchObject({
     status: 0,
-    outcome: { key: '', revision: 11, ...held.get(11), oldestRevision: 8, newestRevision: 12 },
+    outcome: { revision: 11, ...held.get(11), oldestRevision: 8, newestRevision: 12 },
   });
   const times = encodeTimes([{ time: at('10:00'), revision: 9 }]);
-  expect(await of('--time=2026-12-01T10:01:00Z', `--times=${times}`)).toMatchObject({ outcome: { revision: 9 } });
+  expect(await of(atTime('2026-12-01T10:01:00Z'), times)).toMatchObject({ outcome: { revision: 9 } });
   const refusals = [
-    ['--revision=7', 'revision 7 is not among the revisions of the members'],
-    ['--before-deletion-of=/none', 'key "/none" was not deleted between revision 8 and revision 12'],
-    ['--time=2026-12-01T09:00:00Z', 'it is not known which revision was reached at 2026-12-01T09:00:00.000Z'],
+    [atRevision(7), 'revision 7 is not among the revisions of the members'],
+    [beforeDeletion('/none'), 'key "/none" was not deleted between revision 8 and revision 12'],
+    [atTime('2026-12-01T09:00:00Z'), 'it is not known which revision was reached at 2026-12-01T09:00:00.000Z'],
   ] as const;
-  for (const [flag, cause] of refusals) {
-    const { status, outcome } = await of(flag, `--times=${times}`);
+  for (const [moment, cause] of refusals) {
+    const { status, outcome } = await of(moment, times);
     const { message } = (outcome as JobFailure).error;
     expect([status, message.slice(0, cause.length)]).toEqual([3, cause]);
     expect(message).toMatch(
@@ -166,16 +169,16 @@ test('in a running member', async () => {
 });
 
 test('the result says how many changes are taken out', async () => {
-  const of = async (flag: string) => (await job('moment', `--endpoints=${member.url}`, flag)).outcome;
-  expect(await of('--revision=9')).toMatchObject({ newerChanges: 3, notes: ['3 later changes are taken out'] });
-  expect(await of('--revision=11')).toMatchObject({ newerChanges: 1, notes: ['1 later change is taken out'] });
-  expect(await of('--last')).toMatchObject({ newerChanges: 0 });
+  const of = async (moment: Moment) => (await job({ verb: 'moment', endpoints: [member.url], moment })).outcome;
+  expect(await of(atRevision(9))).toMatchObject({ newerChanges: 3, notes: ['3 later changes are taken out'] });
+  expect(await of(atRevision(11))).toMatchObject({ newerChanges: 1, notes: ['1 later change is taken out'] });
+  expect(await of(lastMoment)).toMatchObject({ newerChanges: 0 });
 });
 
 test('a time in the future is refused', async () => {
   const soon = new Date(Date.now() + 9 * 60_000).toISOString();
-  for (const source of [`--endpoints=${member.url}`, '--prefix=ns/demo/'])
-    expect(await job('moment', source, `--time=${soon}`)).toMatchObject({
+  for (const source of [{ endpoints: [member.url] }, { prefix: 'ns/demo/' }])
+    expect(await job({ verb: 'moment', ...source, moment: atTime(soon) })).toMatchObject({
       status: 3,
       outcome: { error: { code: 'ARCHIVE_MOMENT_MISSING', message: expect.stringContaining('is in the future') } },
     });
@@ -203,14 +206,14 @@ test('a time is refused if much may have changed since the nearest known revisio
 });
 
 test.each([
-  [['--last'], 'moment needs exactly one of --prefix, --endpoints'],
-  [['--prefix=ns/demo/'], 'moment needs exactly one of --revision, --time, --before-deletion-of, --last'],
-  [['--prefix=ns/demo/', '--last', '--revision=3'], 'moment needs exactly one of --revision'],
-  [['--prefix=ns/demo/', '--revision=newest'], '--revision must be a revision, not "newest"'],
-  [['--endpoints=u', '--last', '--aside=1'], '--aside and --volume need each other, and --endpoints'],
-  [['--prefix=p', '--last', '--aside=1', '--volume=v'], '--aside and --volume need each other, and --endpoints'],
-  [['--endpoints=u', '--last', '--aside=../1', '--volume=v'], '--aside must be numbers of lineages such as 3,1'],
-])('%j is wrong usage', async (flags, message) => {
-  const { parseJob } = await import('../../../../src/tools/jobs/job-flags.ts');
-  expect(() => parseJob(['moment', ...flags])).toThrow(message);
+  [{ prefix: 'ns/demo/' }, 'moment.moment is missing'],
+  [{ prefix: 'ns/demo/', moment: { kind: 'revision', revision: 'newest' } }, 'moment.moment'],
+  [{ endpoints: ['u'], moment: lastMoment, aside: { lineages: [1] } }, 'moment.aside.volume is missing'],
+  [{ endpoints: ['u'], moment: lastMoment, aside: { lineages: ['../1'], volume: 'v' } }, 'moment.aside.lineages[0]'],
+])('%j is wrong usage', (request, message) => {
+  expect(parseRequest(['moment', JSON.stringify(request)])).toContain(message);
+});
+
+test('a moment needs a store or members', async () => {
+  expect(await job({ verb: 'moment', moment: lastMoment })).toMatchObject({ status: 3 });
 });

@@ -2,17 +2,21 @@
  * What holds for members of every engine: a Job finds moments in the data that they have put aside, and they can go
  * back to these.
  */
+
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from '@jest/globals';
+import type { EngineType } from '../../../../src/api/engine.ts';
 import type { JobFailure, MomentResult } from '../../../../src/archives/contract/job-result.ts';
+import type { Moment } from '../../../../src/archives/format/moment.ts';
 import { raisedAbove } from '../../../../src/base/lineage.ts';
 import { encodeTimes } from '../../../../src/base/revision-times.ts';
 import { protobufObject } from '../../../archives/kubernetes/kubernetes-values.ts';
 import { begin, type Members, shut } from '../../../engines/lineages.ts';
 import { patientClient } from '../../../etcd/client.ts';
 import { newFolder } from '../../../setup/folder.ts';
+import { atRevision, atTime, beforeDeletion } from '../job-arguments.ts';
 import { jobsOf } from '../store-jobs.ts';
 
 /** The name, the time of the last change and the content of all that is kept aside. */
@@ -32,14 +36,21 @@ export async function findMomentsAside(members: Members): Promise<void> {
   const client = patientClient({ endpoints: endpoints.map(({ url }) => url) });
   const job = jobsOf({ volume: { claimName: 'none' } }, {}, newFolder());
   const volume = members.disk(names[1]!);
-  const look = async (...flags: string[]) =>
-    (await job('moment', `--endpoints=${endpoints.map(({ url }) => url)}`, `--engine=${engine.type}`, ...flags))
-      .outcome;
+  const look = async (moment: Moment, more = {}) =>
+    (
+      await job({
+        verb: 'moment',
+        endpoints: endpoints.map(({ url }) => url),
+        engine: engine.type as EngineType,
+        moment,
+        ...more,
+      })
+    ).outcome;
   const put = async (key: string, value: Buffer = Buffer.from(key)) =>
     (await client.put({ key: Buffer.from(key), value })).header!.revision;
   /** What the members say of a revision while they still have it. */
   const factsOf = async (revision: number) => {
-    const { keys, hash, recordsHash } = (await look(`--revision=${revision}`)) as MomentResult;
+    const { keys, hash, recordsHash } = (await look(atRevision(revision))) as MomentResult;
     expect(hash).toEqual(expect.any(String));
     return { revision, keys, hash, recordsHash };
   };
@@ -67,22 +78,22 @@ export async function findMomentsAside(members: Members): Promise<void> {
     const before = listAside(volume);
     const hour = (count: number) => Date.UTC(2020, 0, 1, count);
     const samples = [whole.revision, marked + 3, second, third].map((revision, at) => ({ time: hour(at), revision }));
-    const aside = (flag: string, lineages = '2,1') =>
-      look(flag, `--aside=${lineages}`, `--volume=${volume}`, `--times=${encodeTimes(samples)}`);
+    const aside = (moment: Moment, lineages = [2, 1]) =>
+      look(moment, { aside: { lineages, volume }, times: encodeTimes(samples) });
     const found = { ...whole, lineage: 1, newerChanges: 4, reachedAt: new Date(hour(0)).toISOString() };
-    for (const flag of ['--before-deletion-of=/ns', `--revision=${whole.revision}`, '--time=2020-01-01T00:00:01Z'])
-      expect(await aside(flag)).toMatchObject(found);
-    expect(await aside(`--revision=${ofSecond.revision}`)).toMatchObject({ ...ofSecond, lineage: 2, newerChanges: 1 });
-    const present = await aside(`--revision=${third}`);
+    for (const moment of [beforeDeletion('/ns'), atRevision(whole.revision), atTime('2020-01-01T00:00:01Z')])
+      expect(await aside(moment)).toMatchObject(found);
+    expect(await aside(atRevision(ofSecond.revision))).toMatchObject({ ...ofSecond, lineage: 2, newerChanges: 1 });
+    const present = await aside(atRevision(third));
     expect([present, 'lineage' in present!]).toMatchObject([{ revision: third }, false]);
-    expect(await aside(`--revision=${whole.revision}`, '7,1')).toMatchObject({
+    expect(await aside(atRevision(whole.revision), [7, 1])).toMatchObject({
       ...found,
       notes: [
         expect.stringContaining('it is of lineage 1'),
         expect.stringContaining('Lineage 7, which is kept aside, cannot be read'),
       ],
     });
-    const { error } = (await aside(`--revision=${compacted}`)) as JobFailure;
+    const { error } = (await aside(atRevision(compacted))) as JobFailure;
     expect(error).toMatchObject({ code: 'ARCHIVE_MOMENT_MISSING', permanent: true });
     for (const held of [
       `The members have only revision ${third} (from 2020-01-01T03:00:00Z to `,

@@ -13,6 +13,7 @@ import { formedMembers } from '../../../member/formed-members.ts';
 import { TestCluster } from '../../../member/members.ts';
 import { searchSeed } from '../../../setup/seeds.ts';
 import { follow } from '../followed-member.ts';
+import { beforeDeletion } from '../job-arguments.ts';
 import {
   askMember,
   expectRestored,
@@ -66,7 +67,7 @@ test.each(['Embedded', six] as const)('one transaction of %s deletes 100,000 key
     await expectSameHistory(member, followed, found, said);
     await expectRestored(member, followed, found, said);
   }
-  const { outcome } = await followed.job('moment', '--prefix=ns/demo/', '--before-deletion-of=/many/99999');
+  const { outcome } = await followed.job({ verb: 'moment', prefix: 'ns/demo/', moment: beforeDeletion('/many/99999') });
   expect(outcome).toMatchObject(before.fingerprint);
 });
 

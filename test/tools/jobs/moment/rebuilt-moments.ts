@@ -2,6 +2,7 @@
  * What holds for members of every engine: a snapshot and the archived changes behind it give the state that the member
  * had.
  */
+
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { expect } from '@jest/globals';
@@ -9,7 +10,7 @@ import * as fc from 'fast-check';
 import { etcdTools } from '../../../../hack/kubernetes/go-build.ts';
 import { type EtcdVersion, versions } from '../../../../hack/kubernetes/parts.ts';
 import type { EngineType } from '../../../../src/api/engine.ts';
-import type { ArchiveResult, MomentFacts } from '../../../../src/archives/contract/job-result.ts';
+import type { ArchiveResult, MomentResult } from '../../../../src/archives/contract/job-result.ts';
 import { piecesOf } from '../../../../src/archives/format/file.ts';
 import { restoredRevision } from '../../../../src/archives/format/restored-revision.ts';
 import { openHistory } from '../../../../src/archives/state/open-history.ts';
@@ -30,6 +31,7 @@ import { electionFlags, loneElections } from '../../../setup/elections.ts';
 import { newFolder } from '../../../setup/folder.ts';
 import { archive } from '../../archive/run.ts';
 import { archivesPrefix, type Followed, follow } from '../followed-member.ts';
+import { atRevision } from '../job-arguments.ts';
 
 export interface RealMember {
   readonly engine: EngineType;
@@ -78,12 +80,12 @@ export async function askMember(client: EtcdClient, revision: number) {
   return { revision, history: { hash, compactRevision }, fingerprint, keys: await readKeys(client, revision) };
 }
 type Said = Awaited<ReturnType<typeof askMember>>;
-type Found = ArchiveResult & MomentFacts & Required<Pick<ArchiveResult, 'changes'>>;
+type Found = ArchiveResult & MomentResult & Required<Pick<ArchiveResult, 'changes'>>;
 
-const roomy = '--compact-above=1000000000';
+const compactAbove = 1e9;
 
 export async function findMoment({ job }: Followed, { revision, fingerprint }: Said): Promise<Found> {
-  const { outcome } = await job('moment', `--prefix=${archivesPrefix}`, `--revision=${revision}`, roomy);
+  const { outcome } = await job({ verb: 'moment', prefix: archivesPrefix, moment: atRevision(revision), compactAbove });
   expect(outcome).toMatchObject({ ...fingerprint, changes: { folder: expect.any(String), count: expect.any(Number) } });
   return outcome as Found;
 }
@@ -92,7 +94,13 @@ export async function fetchMoment({ job }: Followed, found: Found, engine: Engin
   const { key, checksum, changes, revision } = found;
   const output = join(newFolder(), 'state');
   const flags = [`--key=${key}`, `--checksum=${checksum}`, `--changes=${changes.folder}`, `--until=${revision}`];
-  const { outcome } = await job('fetch', ...flags, roomy, `--engine=${engine}`, `--output=${output}`);
+  const { outcome } = await job(
+    'fetch',
+    ...flags,
+    `--compact-above=${compactAbove}`,
+    `--engine=${engine}`,
+    `--output=${output}`,
+  );
   expect(outcome).toMatchObject({ key, revision, changes });
   return output;
 }

@@ -1,4 +1,5 @@
 /** A restore in place of an etcd that a client has filled to its quota. */
+
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
@@ -10,6 +11,7 @@ import { databaseIn } from '../../../../src/tools/jobs/prepare/etcd-damage.ts';
 import { renewMember } from '../../../../src/tools/jobs/prepare/renew-member.ts';
 import { startEtcd } from '../../../compat/real-etcd.ts';
 import { newFolder } from '../../../setup/folder.ts';
+import { atRevision } from '../job-arguments.ts';
 import { readKeys } from '../moment/rebuilt-moments.ts';
 import { jobsOf } from '../store-jobs.ts';
 
@@ -29,7 +31,8 @@ test('the restored file has the size of its data, and the member takes writes ag
       for (;;) await full.client.put({ key: Buffer.from('a'), value });
     };
     await expect(fill()).rejects.toThrow(/space/);
-    found = (await job('moment', `--endpoints=${full.url}`, '--engine=Etcd', '--revision=3')).outcome as MomentResult;
+    found = (await job({ verb: 'moment', endpoints: [full.url], engine: 'Etcd', moment: atRevision(3) }))
+      .outcome as MomentResult;
     await full.client.call(methods.alarm, { ...shut, action: AlarmRequest_AlarmAction.ACTIVATE });
     // Writes the alarm into the database.
     await full.client.defragment();

@@ -1,4 +1,5 @@
 /** Compares members that begin with an archive with those that etcd's own tool makes. */
+
 import { execFileSync } from 'node:child_process';
 import { copyFileSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { open } from 'node:fs/promises';
@@ -6,7 +7,8 @@ import { join } from 'node:path';
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import { etcdTools } from '../../../../hack/kubernetes/go-build.ts';
 import { type EtcdVersion, etcdVersions } from '../../../../hack/kubernetes/parts.ts';
-import { type ArchiveResult, parseOutcome } from '../../../../src/archives/contract/job-result.ts';
+import type { JobRequest } from '../../../../src/archives/contract/job-requests.ts';
+import type { ArchiveResult } from '../../../../src/archives/contract/job-result.ts';
 import { Bolt } from '../../../../src/archives/format/etcd/bolt.ts';
 import { readAt } from '../../../../src/archives/format/file.ts';
 import { etcdProfile } from '../../../../src/engines/etcd/etcd-profile.ts';
@@ -17,6 +19,7 @@ import { Pods, volumeStore } from '../../../engines/etcd/pods.ts';
 import { patientClient } from '../../../etcd/client.ts';
 import { newFolder } from '../../../setup/folder.ts';
 import { until } from '../../../setup/until.ts';
+import { atRevision, parseOutcome, toArguments } from '../job-arguments.ts';
 
 const [six, , five, seven] = etcdVersions;
 const folder = newFolder();
@@ -36,16 +39,19 @@ let encrypted: ArchiveResult;
 /** What Jobs find in the archives of `c`, of one revision of the past. */
 let past: ArchiveResult;
 
-async function job(variables: Readonly<Record<string, string>>, ...argv: string[]): Promise<ArchiveResult> {
+async function job(
+  variables: Readonly<Record<string, string>>,
+  request: JobRequest<'save' | 'moment'> | JobRequest<'fetch'>,
+): Promise<ArchiveResult> {
   const log = join(folder, 'termination.json');
   const own = { ...variables, RAFTSMAN_TERMINATION_LOG: log, RAFTSMAN_PROGRESS_PORT: '0' };
   let said = '';
   const say = (text: string) => {
     said = text;
   };
-  const status = await runJob([...argv, '--engine=Etcd'], own, { stdout: say, stderr: say });
+  const status = await runJob(toArguments({ ...request, engine: 'Etcd' }), own, { stdout: say, stderr: say });
   if (status !== 0) throw new Error(said);
-  return parseOutcome(readFileSync(log, 'utf8')) as ArchiveResult;
+  return parseOutcome(request.verb, readFileSync(log, 'utf8')) as ArchiveResult;
 }
 
 beforeAll(async () => {
@@ -59,12 +65,12 @@ beforeAll(async () => {
     for (let at = 0; at < 400; at++)
       await client.put({ key: Buffer.from(`k${at % 300}`), value: Buffer.from(sampleState(at * 10, at)) });
     client.close();
-    saved = await job(env, 'save', `--endpoints=${url}`, '--key=a.snap');
-    await job(env, 'save', `--endpoints=${url}`, '--key=ns/c/a-0badcafe.snap');
-    past = await job(env, 'moment', '--prefix=ns/c/', '--revision=250');
+    saved = await job(env, { verb: 'save', endpoints: [url], key: 'a.snap' });
+    await job(env, { verb: 'save', endpoints: [url], key: 'ns/c/a-0badcafe.snap' });
+    past = await job(env, { verb: 'moment', prefix: 'ns/c/', moment: atRevision(250) });
     const variables = Object.fromEntries(keyed.map(({ name, value }) => [name, value]));
-    encrypted = await job(variables, 'save', `--endpoints=${url}`, '--key=e.snap');
-    await job(env, 'fetch', '--key=a.snap', '--extract', `--output=${join(folder, 'state.db')}`);
+    encrypted = await job(variables, { verb: 'save', endpoints: [url], key: 'e.snap' });
+    await job(env, { verb: 'fetch', key: 'a.snap', extract: true, output: join(folder, 'state.db') });
   } finally {
     await source.close();
   }

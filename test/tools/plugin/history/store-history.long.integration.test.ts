@@ -44,12 +44,10 @@ test('changes and undelete list what the members have compacted, up to their las
   const follower = await place.follow({ prefix: changesPrefix(here.namespace, 'live') });
   await follower.archives(await write('namespaces/kube-system'));
   const job = jobsOf({ s3: { endpoint, bucket, forcePathStyle: true } }, stringData, newFolder());
-  const flags = [
-    `--endpoints=${member.endpoints}`,
-    '--engine=Embedded',
-    `--key=${here.namespace}/live/base-0badcafe.snap`,
-  ];
-  expect(await job('save', ...flags)).toMatchObject({ status: 0 });
+  const key = `${here.namespace}/live/base-0badcafe.snap`;
+  expect(await job({ verb: 'save', endpoints: member.endpoints, engine: 'Embedded', key })).toMatchObject({
+    status: 0,
+  });
   // The time in an archive is rounded up, and earlier times of later revisions would not count.
   const saved = Date.now();
   await until('the next second', () => Date.now() > saved + 1_000);

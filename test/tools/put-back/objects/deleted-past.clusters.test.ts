@@ -1,8 +1,10 @@
 /** Which deletions a period selects, and with which values: from an archive, and from archived changes. */
+
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, expect, test } from '@jest/globals';
-import { type PutBackResult, parseOutcome } from '../../../../src/archives/contract/job-result.ts';
+import type { RequestOf } from '../../../../src/archives/contract/job-requests.ts';
+import type { PutBackResult } from '../../../../src/archives/contract/job-result.ts';
 import { openHistory } from '../../../../src/archives/state/open-history.ts';
 import { runJob } from '../../../../src/tools/jobs/job-command.ts';
 import { readDeletedPast, readValues } from '../../../../src/tools/put-back/objects/deleted-past.ts';
@@ -11,6 +13,7 @@ import { patientClient } from '../../../etcd/client.ts';
 import { TestCluster } from '../../../member/members.ts';
 import { newFolder } from '../../../setup/folder.ts';
 import { archive } from '../../archive/run.ts';
+import { atRevision, atTime, parseOutcome, toArguments } from '../../jobs/job-arguments.ts';
 import { kubernetes } from './stored-facts.ts';
 
 const { signal } = new AbortController();
@@ -103,12 +106,12 @@ async function afterPrune() {
     RAFTSMAN_PROGRESS_PORT: '0',
     RAFTSMAN_CHECK_AFTER_MS: '0',
   };
-  const job = async (objects: object, ...flags: string[]) => {
-    await runJob(['put-back', `--endpoints=${url}`, `--selection=${JSON.stringify({ objects })}`, ...flags], env, {
+  const job = async (objects: object, more: Partial<RequestOf<'put-back'>>) => {
+    await runJob(toArguments({ verb: 'put-back', endpoints: [url], selection: { objects }, ...more }), env, {
       stdout() {},
       stderr() {},
     });
-    return parseOutcome(await readFile(env.RAFTSMAN_TERMINATION_LOG, 'utf8')) as PutBackResult;
+    return parseOutcome('put-back', await readFile(env.RAFTSMAN_TERMINATION_LOG, 'utf8')) as PutBackResult;
   };
   const read = async () => {
     const { kvs } = await client.range({ key: Buffer.from('/registry/c'), rangeEnd: Buffer.from('/registry/d') });
@@ -123,14 +126,16 @@ const [since, deletedUntil] = [4, 8].map((number) => new Date(minute(number)).to
 
 test('Jobs read the archived changes until the end of the period, and write the first plan', async () => {
   const { job, read } = await afterPrune();
-  const { key, changes, putBack } = await job({ deletedUntil }, '--prefix=prod/demo/', `--time=${since}`);
+  const { key, changes, putBack } = await job({ deletedUntil }, { prefix: 'prod/demo/', moment: atTime(since!) });
   expect(putBack).toMatchObject({ revision: 5, period: { until: 9, readUntil: 9 }, warnings: [] });
-  const source = [`--key=${key}`, `--changes=${changes?.folder}`, '--revision=5', '--until=9'];
+  const source = {
+    archive: { key, changes: { folder: changes!.folder, until: 9 } },
+    moment: atRevision(5),
+    readUntil: 9,
+  };
   await job(
     { deletedUntil, deletedUntilRevision: 9 },
-    ...source,
-    `--acknowledge=${putBack.acknowledge}`,
-    `--base=${putBack.base}`,
+    { ...source, acknowledge: { plan: putBack.acknowledge, base: putBack.base } },
   );
   expect(await read()).toEqual(['a=2', 'b=1']);
 });
@@ -147,6 +152,6 @@ test('raftsman archive put-back reads them too', async () => {
 test.each(['remove', 'damage'] as const)('a source that ends before the deletions warns of that: %s', async (harm) => {
   const { bucket, changes, job } = await afterPrune();
   await bucket[harm](changes[1]!);
-  const { putBack } = await job({ deletedUntil, kinds: ['cm'] }, '--prefix=prod/demo/', '--revision=5');
+  const { putBack } = await job({ deletedUntil, kinds: ['cm'] }, { prefix: 'prod/demo/', moment: atRevision(5) });
   expect(putBack).toMatchObject({ period: { readUntil: 5 }, warnings: [{ reason: 'DeletionNotInSource', count: 2 }] });
 });

@@ -1,7 +1,7 @@
 /** What is known of each member: from its pod, and from the member itself. */
 
 import { firstArchiveOf, type MemberState, type QuorumLoss, type RaftCluster } from '../../../../api/cluster.ts';
-import { isFailure, parseOutcome } from '../../../../archives/contract/job-result.ts';
+import { parseFailure } from '../../../../archives/contract/job-result.ts';
 import type { Unavailable } from '../../../../base/engine-error.ts';
 import { type AlarmVerdict, parseAlarmVerdict } from '../../../../base/lineage.ts';
 import type { Member, MemberStatus } from '../../../../engines/engine.ts';
@@ -425,9 +425,8 @@ function withoutVolume({ disks, missingClasses }: MembersInput, member: string):
  */
 function withoutArchive({ cluster, formed }: MembersInput, { message }: End): Crash | undefined {
   const restore = firstArchiveOf(cluster);
-  const outcome = parseOutcome(message);
-  if (formed || restore === undefined || outcome === undefined || !isFailure(outcome)) return undefined;
-  const { error } = outcome;
+  const error = parseFailure(message);
+  if (formed || restore === undefined || error === undefined) return undefined;
   if (!cluster.spec.bootstrap)
     return { text: `archive "${restore.key}" in RaftSnapshotStore "${restore.storeName}": ${error.message}` };
   const cure = error.permanent ? '. Correct the key: kubectl get raftsnapshots --output=wide lists them' : '';

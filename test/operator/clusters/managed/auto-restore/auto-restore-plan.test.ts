@@ -16,6 +16,7 @@ import {
   ownerOf,
   policyOf,
   restoreOf,
+  runningVerb,
   snapshotOf,
   storeOf,
 } from '../../../resources/objects.ts';
@@ -41,7 +42,7 @@ function plan({ seen, spec, ...rest }: Scene) {
 function answered(result: object, seconds = 5) {
   const { name, annotations } = plan({}).find((one) => one.kind === 'createJob')!.job.metadata;
   const isFailure = 'error' in result;
-  const made = jobOf(name, ownerOf('RaftCluster', 'c'), isFailure ? failedJob() : completeJob);
+  const made = jobOf(name, ownerOf('RaftCluster', 'c'), isFailure ? failedJob() : completeJob, runningVerb('survey'));
   const job = { ...made, metadata: { ...made.metadata, annotations, ...createdAgo(seconds) } };
   return {
     jobs: [job],

@@ -1,7 +1,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: s-changes-5a43a3d9
+  name: s-changes-2b2c6074
   namespace: default
   labels:
     app.kubernetes.io/name: raftsman
@@ -76,8 +76,7 @@ spec:
           args:
             - job
             - follow
-            - --clusters=[{"name":"c","prefix":"default.changes/c/","engine":"Embedded","endpoints":["https://c-0.c-peers.default.svc:2379","https://c-1.c-peers.default.svc:2379","https://c-2.c-peers.default.svc:2379"],"tlsDir":"/etc/raftsman/clusters/c/access/operator,/etc/raftsman/clusters/c/access/client","everySeconds":10,"keepDays":7,"lockDays":3,"keepsBefore":"2026-11-22T00:00:00Z","copies":[{"store":1,"keepDays":7,"lockDays":30,"keepsBefore":"2026-11-22T00:00:00Z"}]},{"name":"d","prefix":"default.changes/d/","engine":"Embedded","endpoints":["http://d-0.d-peers.default.svc:2379"],"rootPasswordFile":"/etc/raftsman/clusters/d/access/0/password","everySeconds":10,"keepDays":7,"keepsBefore":"2026-11-22T00:00:00Z"}]
-            - --spool=/spool
+            - '{"clusters":[{"name":"c","prefix":"default.changes/c/","engine":"Embedded","endpoints":["https://c-0.c-peers.default.svc:2379","https://c-1.c-peers.default.svc:2379","https://c-2.c-peers.default.svc:2379"],"tlsDirs":["/etc/raftsman/clusters/c/access/operator","/etc/raftsman/clusters/c/access/client"],"everySeconds":10,"keepDays":7,"lockDays":3,"keepsBefore":"2026-11-22T00:00:00Z","copies":[{"store":1,"keepDays":7,"lockDays":30,"keepsBefore":"2026-11-22T00:00:00Z"}]},{"name":"d","prefix":"default.changes/d/","engine":"Embedded","endpoints":["http://d-0.d-peers.default.svc:2379"],"rootPasswordFile":"/etc/raftsman/clusters/d/access/0/password","everySeconds":10,"keepDays":7,"keepsBefore":"2026-11-22T00:00:00Z"}],"spool":"/spool"}'
           env:
             - name: COPY1_RAFTSMAN_STORE_ROOT
               value: /copy1

@@ -70,6 +70,7 @@ spec:
           args:
             - job
             - check
+            - "{}"
           env:
             - name: RAFTSMAN_STORE
               value: '{"volume":{"claimName":"archives"}}'

@@ -70,7 +70,7 @@ spec:
           args:
             - job
             - copy
-            - --key=a.snap
+            - '{"from":"a.snap","key":"a.snap"}'
           env:
             - name: SOURCE_RAFTSMAN_STORE_ROOT
               value: /source

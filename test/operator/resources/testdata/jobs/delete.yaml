@@ -70,7 +70,7 @@ spec:
           args:
             - job
             - delete
-            - --key=a.snap
+            - '{"key":"a.snap"}'
           env:
             - name: RAFTSMAN_STORE
               value: '{"volume":{"claimName":"archives"}}'

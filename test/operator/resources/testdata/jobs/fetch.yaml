@@ -70,7 +70,7 @@ spec:
           args:
             - job
             - fetch
-            - --key=a.snap
+            - '{"key":"a.snap","output":"/data/a"}'
           env:
             - name: RAFTSMAN_STORE
               value: '{"volume":{"claimName":"archives"}}'

@@ -70,8 +70,7 @@ spec:
           args:
             - job
             - find
-            - --newest
-            - --prefix=default/c/
+            - '{"prefix":"default/c/","newest":{}}'
           env:
             - name: RAFTSMAN_STORE
               value: '{"volume":{"claimName":"archives"}}'

@@ -54,7 +54,7 @@ spec:
           args:
             - job
             - follow
-            - --spool=/spool
+            - '{"clusters":[{"name":"c","prefix":"default.changes/c/","endpoints":["https://c:2379"],"everySeconds":10,"keepDays":7,"engine":"Embedded"}],"spool":"/spool"}'
           env:
             - name: RAFTSMAN_STORE
               value: '{"volume":{"claimName":"archives"}}'

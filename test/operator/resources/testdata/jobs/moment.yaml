@@ -70,7 +70,7 @@ spec:
           args:
             - job
             - moment
-            - --revision=7
+            - '{"moment":{"kind":"revision","revision":7}}'
           env:
             - name: RAFTSMAN_STORE
               value: '{"volume":{"claimName":"archives"}}'
@@ -189,8 +189,7 @@ spec:
           args:
             - job
             - moment
-            - --revision=7
-            - --tls-dir=/etc/raftsman/tls/operator,/etc/raftsman/tls/client
+            - '{"moment":{"kind":"revision","revision":7},"tlsDirs":["/etc/raftsman/tls/operator","/etc/raftsman/tls/client"]}'
           env:
             - name: MALLOC_MMAP_THRESHOLD_
               value: "8388608"

@@ -70,7 +70,7 @@ spec:
           args:
             - job
             - note
-            - --key=a.snap
+            - '{"key":"a.snap","facts":{"version":1,"sizeBytes":1}}'
           env:
             - name: RAFTSMAN_STORE
               value: '{"volume":{"claimName":"archives"}}'

@@ -70,9 +70,7 @@ spec:
           args:
             - job
             - put-back
-            - --key=a.snap
-            - --selection={"keys":{"prefix":"/shop/"}}
-            - --tls-dir=/etc/raftsman/tls/operator,/etc/raftsman/tls/client
+            - '{"endpoints":["https://c:2379"],"archive":{"key":"a.snap"},"selection":{"keys":{"prefix":"/shop/"}},"tlsDirs":["/etc/raftsman/tls/operator","/etc/raftsman/tls/client"]}'
           env:
             - name: RAFTSMAN_STORE
               value: '{"volume":{"claimName":"archives"}}'

@@ -70,8 +70,7 @@ spec:
           args:
             - job
             - save
-            - --key=a.snap
-            - --tls-dir=/etc/raftsman/tls/operator,/etc/raftsman/tls/client
+            - '{"key":"a.snap","endpoints":["https://c:2379"],"tlsDirs":["/etc/raftsman/tls/operator","/etc/raftsman/tls/client"]}'
           env:
             - name: RAFTSMAN_STORE
               value: '{"volume":{"claimName":"archives"}}'

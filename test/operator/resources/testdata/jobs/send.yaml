@@ -67,9 +67,7 @@ spec:
           args:
             - job
             - send
-            - --key=a.snap
-            - --login-role=backup
-            - --login-token=/etc/raftsman/tls/login-token
+            - '{"key":"a.snap","engine":"Vault","endpoints":["https://c:2379"],"login":{"role":"backup","tokenFile":"/etc/raftsman/tls/login-token"}}'
           env:
             - name: RAFTSMAN_STORE
               value: '{"volume":{"claimName":"archives"}}'

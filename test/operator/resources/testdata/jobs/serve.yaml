@@ -70,8 +70,7 @@ spec:
           args:
             - job
             - serve
-            - --key=a.snap
-            - --access-dir=/access
+            - '{"key":"a.snap","accessDir":"/access"}'
           env:
             - name: RAFTSMAN_STORE
               value: '{"volume":{"claimName":"archives"}}'

@@ -70,7 +70,7 @@ spec:
           args:
             - job
             - survey
-            - --prefix=default/c/
+            - '{"prefix":"default/c/"}'
           env:
             - name: RAFTSMAN_STORE
               value: '{"volume":{"claimName":"archives"}}'

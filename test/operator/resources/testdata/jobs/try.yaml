@@ -93,9 +93,7 @@ spec:
           args:
             - job
             - try
-            - --key=a.snap
-            - --program=/tmp/server
-            - --unseal-dir=/unseal
+            - '{"key":"a.snap","engine":"Vault","program":"/tmp/server","unsealDir":"/unseal"}'
           env:
             - name: RAFTSMAN_STORE
               value: '{"volume":{"claimName":"archives"}}'

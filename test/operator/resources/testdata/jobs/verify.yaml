@@ -70,7 +70,7 @@ spec:
           args:
             - job
             - verify
-            - --key=a.snap
+            - '{"key":"a.snap"}'
           env:
             - name: RAFTSMAN_STORE
               value: '{"volume":{"claimName":"archives"}}'
@@ -190,8 +190,7 @@ spec:
           args:
             - job
             - verify
-            - --key=a.snap
-            - --note=proof
+            - '{"key":"a.snap","note":"proof"}'
           env:
             - name: RAFTSMAN_STORE
               value: '{"volume":{"claimName":"archives"}}'
