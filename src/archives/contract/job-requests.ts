@@ -228,6 +228,8 @@ const requests = {
       /** The archives that the store should have, from `packKeys` and `packSizes`. */
       archives: text,
       sizes: text,
+      /** Those that are being written or deleted, from `packBusy`. */
+      busy: text,
       /** When the RaftSnapshotStore was created. Also sums up the archives that `archives` lacks. */
       createdAt: time,
       /** Also lists those of them that the RaftSnapshotStore with this UID has got since that time. */

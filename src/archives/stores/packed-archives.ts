@@ -103,6 +103,9 @@ function packFirst(list: readonly unknown[], maxLength: number): string {
   return text.length <= maxLength || list.length === 0 ? text : packFirst(list.slice(0, -1), maxLength);
 }
 
+/** Few archives are busy at a time. One that has no room here may be counted wrongly until the next check. */
+export const packBusy = (keys: readonly string[]): string => packFirst(keys.slice(0, 100), MAX_PACKED_LENGTH);
+
 /** Packs as many of the first keys as one Job can look for. */
 export function packKeys(keys: readonly string[]): string {
   for (let count = MAX_EXPECTED; ; count = Math.floor(count * 0.8)) {

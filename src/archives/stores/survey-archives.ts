@@ -53,16 +53,19 @@ const pageSize = 1000;
 /** How many facts are read at once. */
 const atOnce = 16;
 
-export async function survey(
-  store: Store,
-  { prefix = '', only = () => true, max, group = () => '', signal }: SurveyOptions,
+export const survey = (store: Store, { prefix = '', signal, ...options }: SurveyOptions): Promise<StoreHoldings> =>
+  surveyListing(listOnce(store, prefix, { signal }), options);
+
+export async function surveyListing(
+  listing: AsyncIterable<StoredObject>,
+  { only = () => true, max, group = () => '' }: Omit<SurveyOptions, 'prefix' | 'signal'>,
 ): Promise<StoreHoldings> {
   const groups = new Map<string, StoredArchive[]>();
   let objects = 0;
   let count = 0;
   let bytes = 0;
   let others = 0;
-  for await (const object of listOnce(store, prefix, { signal })) {
+  for await (const object of listing) {
     objects += 1;
     if (isKeyOfFacts(object.key) || isKeyOfChanges(object.key)) continue;
     const held = parseStoredArchive(object);

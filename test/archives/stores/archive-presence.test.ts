@@ -22,7 +22,7 @@ async function look(listed: Answer, asked: Answer) {
     },
     head: () => answer(asked),
   } as unknown as Store;
-  return (await takeInventory(store, 'ns', [{ key, sizeBytes: 1 }], {})).presence[0];
+  return (await takeInventory(store, { namespace: 'ns', expected: [{ key, sizeBytes: 1 }] })).presence[0];
 }
 
 test.each([

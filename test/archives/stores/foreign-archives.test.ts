@@ -1,7 +1,7 @@
 import { gzipSync } from 'node:zlib';
 import { expect, test } from '@jest/globals';
 import { describeForeignHead } from '../../../src/archives/stores/foreign-archives.ts';
-import { contentsOf } from '../../../src/archives/stores/namespace-contents.ts';
+import { takeInventory } from '../../../src/archives/stores/namespace-contents.ts';
 import { type Store, StoreError } from '../../../src/archives/stores/store.ts';
 import { survey, withFacts } from '../../../src/archives/stores/survey-archives.ts';
 import { archiveOf, goodPieces, sampleState, stream, written } from '../format/samples.ts';
@@ -44,7 +44,8 @@ test('when archives of a store get their records back, files of other programs, 
       return { key: one, sizeBytes: bytes.length, chunks: stream(bytes) };
     },
   } as unknown as Store;
-  const { earlier = [], count } = await contentsOf(store, 'ns', { before: new Date() });
+  const { earlier = [], count } = (await takeInventory(store, { namespace: 'ns', expected: [], before: new Date() }))
+    .contents!;
   expect([count, earlier.map(({ held }) => held.snapshot)]).toEqual([3, ['ours']]);
   const all = [];
   for await (const { stranger } of withFacts(store, (await survey(store, { max: 9 })).newest)) all.push(stranger);

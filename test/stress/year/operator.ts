@@ -36,7 +36,7 @@ export async function checkStore(state: State, store: ModelStore): Promise<void>
   const listOwn = () => state.snapshots.filter(({ spec }) => spec.storeName === store.name);
   const expected = listExpected(listOwn());
   const recent = { store: store.resource.metadata.uid, since: new Date(store.resource.status!.records!.since) };
-  const { presence, contents } = await takeInventory(store.open(), namespace, expected, { recent });
+  const { presence, contents } = await takeInventory(store.open(), { namespace, expected, recent });
   const sightings = { keys: expected.map(({ key }) => key), presence };
   settleRewind(state, store, sightings, contents?.recent ?? []);
   for (const { snapshot, status, event } of planMarks(store.resource, listOwn(), sightings, state.date)) {

@@ -2,7 +2,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, expect, test } from '@jest/globals';
-import { contentsOf } from '../../../src/archives/stores/namespace-contents.ts';
+import { takeInventory } from '../../../src/archives/stores/namespace-contents.ts';
 import { createLog } from '../../../src/base/log.ts';
 import { findTail } from '../../../src/tools/changes/find-tail.ts';
 import { ArchivedCluster, Bucket, minute } from '../../archives/changes/archived-cluster.ts';
@@ -83,7 +83,9 @@ test.each([
   expect(await newest()).toMatchObject({ revision: 6 });
   for (const moment of [last, atRevision(7), atMinute(6)])
     expect(await find(place, moment)).toMatchObject(whole(cluster, 7));
-  expect((await contentsOf(store, 'prod', { before: new Date() })).earlier).toHaveLength(3);
+  expect(
+    (await takeInventory(store, { namespace: 'prod', expected: [], before: new Date() })).contents?.earlier,
+  ).toHaveLength(3);
 });
 
 test.each([/at2-/, /at2-.*snap/, /4-from/])(

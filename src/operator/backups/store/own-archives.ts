@@ -24,14 +24,14 @@ interface Own {
 }
 
 /** By the UIDs of their RaftSnapshots. */
-export type OwnArchives = Readonly<Record<string, Own>>;
+type OwnArchives = Readonly<Record<string, Own>>;
 
-export interface Counted {
+interface Counted {
   readonly sums: Sums;
   /** The archives of RaftSnapshots that existed then. */
   readonly own: OwnArchives;
-  /** Where a Job has counted. */
-  readonly location?: string;
+  /** The last count, and where it was made. */
+  readonly from?: { readonly found: Sums; readonly location: string } | undefined;
 }
 
 const goesWithObject = (snapshot: Live<RaftSnapshot>, store: Live<RaftSnapshotStore>): boolean =>
@@ -44,7 +44,7 @@ const isAboutToGo = (snapshot: Live<RaftSnapshot>, store: Live<RaftSnapshotStore
   !findCondition(snapshot.status?.conditions, 'Deleting');
 
 /** `snapshots`: those of this store. */
-function ownArchives(store: Live<RaftSnapshotStore>, snapshots: readonly Live<RaftSnapshot>[]): OwnArchives {
+export function listOwnArchives(store: Live<RaftSnapshotStore>, snapshots: readonly Live<RaftSnapshot>[]): OwnArchives {
   return Object.fromEntries(
     snapshots.flatMap((snapshot): [string, Own][] => {
       const { metadata, status = {} } = snapshot;
@@ -89,55 +89,46 @@ function countStoredNow(sums: Sums, { came, went }: Changes, own: OwnArchives): 
 
 export class StoreTotals {
   readonly #views: Views;
-  /** What each store held at the last look, and the count that this is based on. */
-  readonly #last = new Map<Key, Counted & { readonly from?: Counted | undefined }>();
-  /** How many archives came and went since each store's last Job was created. */
-  readonly #sinceJobStart = new Map<Key, { came: number; went: number }>();
+  /** What each store held at the last look. */
+  readonly #last = new Map<Key, Counted>();
+  /** How many archives came and went since each store's last count began. */
+  readonly #sinceStart = new Map<Key, { came: number; went: number }>();
 
   constructor(views: Views) {
     this.#views = views;
   }
 
-  own(key: Key, store: Live<RaftSnapshotStore>): OwnArchives {
-    return ownArchives(store, this.#views.snapshots.byIndex('store', key));
-  }
-
-  /** `counted`: the result of the last count, if there was one since the operator started. */
-  now(key: Key, store: Live<RaftSnapshotStore>, counted?: Counted): Sums | undefined {
-    const own = this.own(key, store);
+  /** `found`: the result of the last count, if there was one since the operator started. It is taken over once. */
+  now(key: Key, store: Live<RaftSnapshotStore>, found?: Sums): Sums | undefined {
+    const own = listOwnArchives(store, this.#views.snapshots.byIndex('store', key));
     const last = this.#last.get(key) ?? readRecordedCounts(store, own);
-    const before = counted && counted !== this.#last.get(key)?.from ? counted : last;
-    if (!before) return undefined;
-    const changes = findChanges(before.own, own, this.#findGoing(key, store));
-    const since = this.#sinceJobStart.get(key);
-    if (since) {
-      since.came += changes.came.length;
-      since.went += changes.went.length;
-    }
-    const sums = countStoredNow(before.sums, changes, own);
-    this.#last.set(key, { sums, own, from: counted ?? this.#last.get(key)?.from });
+    const changes = findChanges(last?.own ?? own, own, this.#findGoing(key, store));
+    const since = this.#sinceStart.get(key) ?? { came: 0, went: 0 };
+    since.came += changes.came.length;
+    since.went += changes.went.length;
+    const total = last && countStoredNow(last.sums, changes, own);
+    const from = found && found !== last?.from?.found ? { found, location: locationOf(store) } : last?.from;
+    const hasMoved = (last?.from ?? from)?.location !== from?.location;
+    const isNews = found && from !== last?.from && (!total || hasMoved || !this.#explains(key, found, total));
+    const sums = isNews ? countStoredNow(found, { came: [], went: [] }, own) : total;
+    if (sums) this.#last.set(key, { sums, own, from });
     return sums;
   }
 
-  noteJobStart(key: Key, store: Live<RaftSnapshotStore>): void {
+  noteCountStart(key: Key, store: Live<RaftSnapshotStore>): void {
     this.now(key, store);
-    this.#sinceJobStart.set(key, { came: 0, went: this.#findGoing(key, store).size });
+    this.#sinceStart.set(key, { came: 0, went: this.#findGoing(key, store).size });
   }
 
   /**
-   * A Job may have missed an archive that came while it ran. It may have counted one that went, or that is being
-   * written. If those explain how its count differs from the running total, that total stands.
+   * A count may have missed an archive that came while it ran. It may have counted one that went, or that is being
+   * written. If those explain how it differs from the running total, that total stands.
    */
-  acceptJobCount(key: Key, store: Live<RaftSnapshotStore>, found: Sums): Counted {
-    const location = locationOf(store);
-    const counted = { sums: found, own: this.own(key, store), location };
-    const total = this.now(key, store);
-    if (!total || (this.#last.get(key)?.from?.location ?? location) !== location) return counted;
-    const { came = 0, went = 0 } = this.#sinceJobStart.get(key) ?? {};
+  #explains(key: Key, found: Sums, total: Sums): boolean {
+    const { came = 0, went = 0 } = this.#sinceStart.get(key) ?? {};
     const maxSurplus = went + this.#views.snapshots.byIndex('store', key).filter(isInProgress).length;
     const surplus = found.count - total.count;
-    const isExplained = came + maxSurplus > 0 && surplus >= -came && surplus <= maxSurplus;
-    return isExplained ? { ...counted, sums: total } : counted;
+    return came + maxSurplus > 0 && surplus >= -came && surplus <= maxSurplus;
   }
 
   /** `snapshot`: as it was last. The last look may not have seen that it expired, and expects its archive to stay. */
@@ -149,7 +140,7 @@ export class StoreTotals {
 
   forget(key: Key): void {
     this.#last.delete(key);
-    this.#sinceJobStart.delete(key);
+    this.#sinceStart.delete(key);
   }
 
   #findGoing(key: Key, store: Live<RaftSnapshotStore>): ReadonlySet<string> {

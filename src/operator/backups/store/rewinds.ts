@@ -5,7 +5,7 @@ import { raftSnapshot, raftSnapshotStore } from '../../../api/kinds.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { RaftSnapshotStore, RaftSnapshotStoreStatus, RecordLedger } from '../../../api/store.ts';
 import { timestamp } from '../../../api/timestamp.ts';
-import type { RecentQuestion } from '../../../archives/stores/recent-archives.ts';
+import type { RecentQuestion } from '../../../archives/stores/compare-listing.ts';
 import type { Log } from '../../../base/log.ts';
 import { MINUTE_MS } from '../../../base/time-units.ts';
 import { isNotFound } from '../../../kube/errors.ts';
@@ -21,10 +21,9 @@ import { awaitedSince, awaitsDeleted, createRecords } from './existing-archives.
 import { buildDeletedRecords } from './lost-records.ts';
 import { enterRecords, hasGoneBack, needsArchiveCheck } from './record-ledger.ts';
 import { planRewind, type RewindPlan } from './rewind-plan.ts';
-import type { StoreFinding } from './store-plan.ts';
+import type { ReadyFinding } from './store-plan.ts';
 
 type Store = Live<RaftSnapshotStore>;
-type Ready = Extract<StoreFinding, { readonly kind: 'ready' }>;
 
 /** A look can miss an archive that is still being written, and clocks differ. */
 const OVERLAP_MS = 10 * MINUTE_MS;
@@ -89,7 +88,7 @@ export class Rewinds {
     return { store: uid, since: new Date(Math.max(Date.parse(ledger.since), Date.parse(comparedUntil) || 0)) };
   }
 
-  async settle(store: Store, { sightings, contents, lookedAt }: Ready, log: Log): Promise<Settled> {
+  async settle(store: Store, { sightings, contents, lookedAt }: ReadyFinding, log: Log): Promise<Settled> {
     const { views, settings } = this.#deps;
     const watched = this.#watched.get(keyOf(store));
     const ledger = store.status?.records;

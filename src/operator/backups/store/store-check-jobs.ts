@@ -5,7 +5,7 @@
 
 import { findCondition } from '../../../api/conditions.ts';
 import { locationOf, type RaftSnapshotStore } from '../../../api/store.ts';
-import type { RecentQuestion } from '../../../archives/stores/recent-archives.ts';
+import type { RecentQuestion } from '../../../archives/stores/compare-listing.ts';
 import { jobs } from '../../../kube/kinds.ts';
 import { controllerOf, type Key, keyOf, type Live, refOf } from '../../../kube/objects.ts';
 import type { Dependencies } from '../../resources/dependencies.ts';
@@ -108,7 +108,7 @@ export class StoreCheckJobs {
         return { requeueAfterMs: waitMs };
       }
       this.#stale.delete(key);
-      this.#totals.noteJobStart(key, store);
+      this.#totals.noteCountStart(key, store);
       try {
         const wanted = checkJob(store, of, settings, views.snapshots.byIndex('store', key), recent, keyQuestion);
         await createJob(this.#deps, store, wanted, context.signal);

@@ -8,7 +8,9 @@ import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import type { RaftSnapshotStore, StoreTrial } from '../../../api/store.ts';
 import type { RequestOf } from '../../../archives/contract/job-requests.ts';
 import type { JobResult } from '../../../archives/contract/job-result.ts';
+import type { RecentQuestion } from '../../../archives/stores/compare-listing.ts';
 import {
+  packBusy,
   packChoice,
   packKeys,
   packSizes,
@@ -18,7 +20,6 @@ import {
   unpackKeyTrial,
   unpackPresence,
 } from '../../../archives/stores/packed-archives.ts';
-import type { RecentQuestion } from '../../../archives/stores/recent-archives.ts';
 import type { Job } from '../../../kube/kinds.ts';
 import { controllerOf, type Key, type KubeObject, keyOf, type Live, ownedBy } from '../../../kube/objects.ts';
 import type { JobManifest, JobSpec } from '../../../kube/shapes.ts';
@@ -26,10 +27,10 @@ import { jobManifest } from '../../resources/jobs/job-manifest.ts';
 import { type JobState, readRequest } from '../../resources/jobs/job-state.ts';
 import { FIND_ARCHIVES } from '../../resources/labels.ts';
 import type { PodSettings } from '../../resources/pods/restricted.ts';
-import { listExpected, type Sightings } from './archive-marks.ts';
+import type { Sightings } from './archive-marks.ts';
 import { planSearch } from './earlier-search.ts';
-import { awaitedSince } from './existing-archives.ts';
 import type { KeyQuestion, StoreFinding } from './store-plan.ts';
+import { askStore } from './store-question.ts';
 
 /** Time to pull the image, to find a node, and for the store to answer. */
 const DEADLINE_SECONDS = 600;
@@ -73,13 +74,13 @@ export function checkJob(
   store: Live<RaftSnapshotStore>,
   name: string,
   settings: PodSettings,
-  snapshots: readonly RaftSnapshot[] = [],
+  snapshots: readonly Live<RaftSnapshot>[] = [],
   recent?: RecentQuestion,
   keyQuestion?: KeyQuestion,
 ): JobManifest {
-  const sizes = new Map(listExpected(snapshots).map(({ key, sizeBytes }) => [key, sizeBytes]));
+  const { namespace, expected, busy = [], before } = askStore(store, snapshots, recent);
+  const sizes = new Map(expected.map(({ key, sizeBytes }) => [key, sizeBytes]));
   const keys = [...sizes.keys()];
-  const before = awaitedSince(store);
   const left = before && planSearch(store).earlierSearch?.left;
   const packed = packKeys(keys);
   const asked = unpackKeys(packed);
@@ -95,9 +96,10 @@ export function checkJob(
     labels: {},
     request: {
       verb: 'check',
-      prefix: `${store.metadata.namespace}/`,
+      prefix: `${namespace}/`,
       earlier: before && { than: before.toISOString(), oldest: left || undefined },
       ...(keys.length > 0 && { archives: packed, sizes: packSizes(asked.map((key) => sizes.get(key))) }),
+      busy: busy.length === 0 ? undefined : packBusy(busy),
       ...(knowsAll && {
         createdAt: store.metadata.creationTimestamp,
         recent: recent && { store: recent.store, since: recent.since.toISOString() },

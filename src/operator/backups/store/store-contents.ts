@@ -2,22 +2,22 @@
  * Counts the archives in buckets whose credentials the operator may use, and looks for those of RaftSnapshots. It runs
  * beside the checks. The more a bucket holds, the less often it is counted.
  */
+
 import type { RaftSnapshotStore } from '../../../api/store.ts';
-import { addEarlierChanges } from '../../../archives/changes/earlier-changes.ts';
-import { type Contents, measureChanges, takeInventory } from '../../../archives/stores/namespace-contents.ts';
-import type { RecentQuestion } from '../../../archives/stores/recent-archives.ts';
+import { countStore } from '../../../archives/changes/count-store.ts';
+import type { RecentQuestion } from '../../../archives/stores/compare-listing.ts';
 import type { Store } from '../../../archives/stores/store.ts';
-import { parseStoredArchive, type StoredArchive } from '../../../archives/stores/survey-archives.ts';
+import { parseStoredArchive } from '../../../archives/stores/survey-archives.ts';
 import { backoffMs } from '../../../base/backoff.ts';
-import { type Key, keyOf, type Live } from '../../../kube/objects.ts';
-import { keyOfArchive } from '../../resources/backups/archive-ownership.ts';
+import type { Key, Live } from '../../../kube/objects.ts';
 import type { Dependencies } from '../../resources/dependencies.ts';
 import { Polls } from '../../runtime/polls.ts';
-import { listExpected, type Sightings } from './archive-marks.ts';
 import { awaitedSince } from './existing-archives.ts';
-import type { Counted, OwnArchives, StoreTotals } from './own-archives.ts';
+import type { StoreTotals } from './own-archives.ts';
 import type { StoreSecrets } from './store-credentials.ts';
 import { openBucket } from './store-look.ts';
+import type { ReadyFinding } from './store-plan.ts';
+import { askStore } from './store-question.ts';
 
 /** How many buckets are counted at the same time. */
 const CONCURRENCY = 4;
@@ -32,13 +32,7 @@ const RETRY_MS = 1_200_000;
 const MAX_SEEN = 1000;
 const MAX_NAMED = 5;
 
-export interface Count {
-  /** Absent if the credentials may not list. */
-  readonly counted?: Counted & { readonly contents: Contents & { readonly elsewhere?: readonly string[] } };
-  readonly sightings: Sightings;
-  /** When it began, on the wall clock. */
-  readonly lookedAt?: number;
-}
+type Count = Pick<ReadyFinding, 'contents' | 'sightings' | 'lookedAt'> & { readonly pages?: number | undefined };
 
 export class ContentsPolls {
   readonly #deps: Dependencies;
@@ -46,7 +40,7 @@ export class ContentsPolls {
   readonly #totals: StoreTotals;
   readonly #polls: Polls<Count | undefined>;
   /** Changes are many more objects than archives, so they have their own pace. `dueAt`: on the monotonic clock. */
-  readonly #changes = new Map<Key, { readonly generation?: number; readonly bytes?: number; readonly dueAt: number }>();
+  readonly #changes = new Map<Key, { readonly generation?: number; readonly dueAt: number }>();
 
   constructor(deps: Dependencies, secrets: StoreSecrets, totals: StoreTotals, wake: (key: Key) => void) {
     this.#deps = deps;
@@ -55,9 +49,9 @@ export class ContentsPolls {
     this.#polls = new Polls({
       clock: deps.clock,
       everyMs: ({ value, failures }) => {
-        const usualMs = Math.max(MIN_MS, (value?.counted?.contents.pages ?? 0) * PER_PAGE_MS);
+        const usualMs = Math.max(MIN_MS, (value?.pages ?? 0) * PER_PAGE_MS);
         if (failures > 0) return backoffMs(usualMs, RETRY_MS, failures - 1);
-        return value && !value.counted ? RETRY_MS : usualMs;
+        return value && !value.contents ? RETRY_MS : usualMs;
       },
       timeoutMs: TIMEOUT_MS,
       concurrency: CONCURRENCY,
@@ -68,13 +62,12 @@ export class ContentsPolls {
   /** The archives of a store as last counted. `version`: that of its Secret. */
   of(key: Key, store: Live<RaftSnapshotStore>, version: string, recent?: RecentQuestion): Count | undefined {
     const { uid, generation } = store.metadata;
-    const before = awaitedSince(store);
     this.#polls.ask(key, [
       {
         id: 'contents',
-        of: `${uid} ${generation} ${before !== undefined}`,
+        of: `${uid} ${generation} ${awaitedSince(store) !== undefined}`,
         again: version,
-        ask: (signal) => this.#count(key, store, { before, recent }, signal),
+        ask: (signal) => this.#count(key, store, recent, signal),
       },
     ]);
     return this.#polls.answers(key).get('contents')?.value;
@@ -83,54 +76,28 @@ export class ContentsPolls {
   async #count(
     key: Key,
     store: Live<RaftSnapshotStore>,
-    { before, recent }: { readonly before: Date | undefined; readonly recent: RecentQuestion | undefined },
+    recent: RecentQuestion | undefined,
     signal: AbortSignal,
   ): Promise<Count | undefined> {
     const opened = await openBucket(this.#deps, store, this.#secrets, signal);
     if (!opened) return undefined;
     try {
-      const lookedAt = this.#deps.clock.now();
-      const own = this.#totals.own(key, store);
-      const only = (archive: StoredArchive) => !this.#isUnsettled(archive, store, own);
-      const expected = listExpected(this.#deps.views.snapshots.byIndex('store', key));
-      const { contents, presence } = await takeInventory(opened, store.metadata.namespace ?? '', expected, {
-        before,
-        recent,
-        storeCreatedAt: new Date(store.metadata.creationTimestamp),
-        only,
-        signal,
-      });
-      const sightings = { keys: expected.map((archive) => archive.key), presence };
+      const { clock, views } = this.#deps;
+      const [lookedAt, { generation }] = [clock.now(), store.metadata];
+      this.#totals.noteCountStart(key, store);
+      const question = askStore(store, views.snapshots.byIndex('store', key), recent);
+      const last = this.#changes.get(key);
+      const skipsChanges = last && last.generation === generation && clock.monotonic() < last.dueAt;
+      const { contents, presence } = await countStore(opened, question, { signal, skipsChanges });
+      const sightings = { keys: question.expected.map((archive) => archive.key), presence };
       if (contents === undefined) return { sightings };
-      const sums = await addEarlierChanges(opened, contents, { signal });
-      const changesBytes = await this.#measureChanges(store, opened, signal);
-      const isEmpty = before !== undefined && sums.count === 0;
-      const elsewhere = isEmpty ? await otherNamespaces(store, opened, signal) : [];
-      return { counted: { contents: { ...sums, changesBytes, elsewhere }, sums, own }, sightings, lookedAt };
+      const pauseMs = Math.floor((contents.changeObjects ?? 0) / PAGE_SIZE) * PER_PAGE_MS;
+      if (!skipsChanges) this.#changes.set(key, { generation, dueAt: clock.monotonic() + pauseMs });
+      const elsewhere = question.before && contents.count === 0 ? await otherNamespaces(store, opened, signal) : [];
+      return { contents: { ...contents, elsewhere }, pages: contents.pages, sightings, lookedAt };
     } finally {
       opened.close();
     }
-  }
-
-  async #measureChanges(
-    store: Live<RaftSnapshotStore>,
-    opened: Store,
-    signal: AbortSignal,
-  ): Promise<number | undefined> {
-    const { namespace = '', generation } = store.metadata;
-    const last = this.#changes.get(keyOf(store));
-    const now = this.#deps.clock.monotonic();
-    if (last && last.generation === generation && now < last.dueAt) return last.bytes;
-    const { bytes, objects = 0 } = (await measureChanges(opened, namespace, { signal })) ?? {};
-    this.#changes.set(keyOf(store), { generation, bytes, dueAt: now + Math.floor(objects / PAGE_SIZE) * PER_PAGE_MS });
-    return bytes;
-  }
-
-  /** Whether an archive is just being written or deleted. Its RaftSnapshot will tell when that is done. */
-  #isUnsettled({ key, namespace, snapshot }: StoredArchive, store: Live<RaftSnapshotStore>, own: OwnArchives): boolean {
-    const record = this.#deps.views.snapshots.get(keyOf({ namespace, name: snapshot }));
-    if (record?.spec.storeName !== store.metadata.name || Object.hasOwn(own, record.metadata.uid)) return false;
-    return keyOfArchive(record) === key;
   }
 
   forget(key: Key): void {

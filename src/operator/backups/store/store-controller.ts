@@ -32,7 +32,7 @@ import { listKeySecrets } from './encryption-keys.ts';
 import { awaitedSince, listEarlierChanges, returnRecords } from './existing-archives.ts';
 import { KeyChecks } from './key-checks.ts';
 import { planUnrecorded } from './other-writers.ts';
-import { type Counted, StoreTotals } from './own-archives.ts';
+import { StoreTotals } from './own-archives.ts';
 import { Rewinds } from './rewinds.ts';
 import { checkedStore, hashStore } from './store-check.ts';
 import { type JobInputs, type Looked, type Report, StoreCheckJobs } from './store-check-jobs.ts';
@@ -47,6 +47,7 @@ import {
   nextLookMs,
   ownPace,
   planStore,
+  type ReadyFinding,
   type StoreFinding,
 } from './store-plan.ts';
 import { StoreWaiters } from './waiting-for-store.ts';
@@ -62,7 +63,7 @@ const UNKNOWN_RETRY_MS = 5_000;
 /** Each archive that is written or deleted changes what a store holds, and all archives are summed up again. */
 const SUMS_WAIT_MS = 1_000;
 
-type FoundContents = NonNullable<Extract<StoreFinding, { readonly kind: 'ready' }>['contents']>;
+type FoundContents = NonNullable<ReadyFinding['contents']>;
 
 export interface StoreControllerOptions {
   /** Default: `Any`. */
@@ -110,7 +111,6 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
    * not count.
    */
   const lookedAt = new Map<Key, string>();
-  const countedByJob = new WeakMap<object, Counted>();
   /** Stores that a snapshot has had trouble with since their last check. */
   const stale = new Set<Key>();
   /** What has last asked for a check of each store out of turn. */
@@ -191,9 +191,7 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
     }
     byJob.leave(key);
     if (looked.finding.kind === 'ready') {
-      const { counted, ...seen } = contents.of(key, store, version, rewinds.ask(store)) ?? {};
-      const sums = totals.now(key, store, counted);
-      const finding = { ...looked.finding, ...seen, contents: sums && { ...counted?.contents, ...sums } };
+      const finding = { ...looked.finding, ...contents.of(key, store, version, rewinds.ask(store)) };
       await report(store, finding, looked.afterMs, context);
       return {};
     }
@@ -257,10 +255,11 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
 
   async function report(
     store: Live<RaftSnapshotStore>,
-    finding: StoreFinding,
+    found: StoreFinding,
     afterMs: number,
     { now, log }: ReconcileContext,
   ): Promise<void> {
+    const finding = found.kind === 'ready' ? withTotals(store, found) : found;
     let written = store;
     const actions = planStore(store, finding, afterMs, new Date(now));
     // Before the status is written: a CRD that was not upgraded drops `reachedGeneration`, and the next reconcile would
@@ -279,6 +278,11 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
     if (finding.contents.recentLeft && settled.returned.length > 0) return;
     const recorded = new Set([...(finding.sightings?.keys ?? []), ...settled.returned]);
     await reportEarlier(counted, finding.contents, recorded, log);
+  }
+
+  function withTotals(store: Live<RaftSnapshotStore>, finding: ReadyFinding): ReadyFinding {
+    const sums = totals.now(keyOf(store), store, finding.contents);
+    return { ...finding, contents: sums && { ...finding.contents, ...sums } };
   }
 
   async function reportUnrecorded(
@@ -350,13 +354,7 @@ export function storeController(deps: Dependencies, { secrets = 'Any' }: StoreCo
     else if (finding.kind === 'ready' && keys.needsAnotherJob(key, store)) byJob.markStale(key);
     // The operator's own verdict on a volume without a key stands.
     if (statusPolls.answer(key, 'look')?.value?.finding.kind === 'refused') return;
-    const found = finding.kind === 'ready' ? finding.contents : undefined;
-    if (!found) return report(store, finding, next, context);
-    // The result of a Job is reported more than once, but counted only at the first time.
-    const count = countedByJob.get(found) ?? totals.acceptJobCount(key, store, found);
-    countedByJob.set(found, count);
-    const sums = totals.now(key, store, count);
-    return report(store, { ...finding, contents: { ...found, ...sums } } as StoreFinding, next, context);
+    return report(store, finding, next, context);
   }
 
   function forget(key: Key): void {

@@ -106,6 +106,8 @@ export type StoreFinding =
       readonly triedKeys?: TriedKeys | undefined;
     };
 
+export type ReadyFinding = Extract<StoreFinding, { readonly kind: 'ready' }>;
+
 export type StoreAction =
   | { readonly kind: 'status'; readonly status: RaftSnapshotStoreStatus }
   | { readonly kind: 'event'; readonly event: EventInput };
@@ -260,10 +262,7 @@ function isRefused(finding: StoreFinding): boolean {
 
 type Verdict = { readonly status: ConditionStatus } & Explanation;
 
-function judgeReached(
-  { location, notes }: Extract<StoreFinding, { readonly kind: 'ready' }>,
-  trial: Partial<StoreTrial> = {},
-): Verdict {
+function judgeReached({ location, notes }: ReadyFinding, trial: Partial<StoreTrial> = {}): Verdict {
   const fault = describeFault(trial);
   if (trial.fault === 'Saves') return no(TRIAL_FAILED, `${location}: ${fault}. Snapshots and restores try it anyway`);
   const hasRead = trial.ranges !== undefined;
@@ -272,7 +271,7 @@ function judgeReached(
   return { status: 'True', reason: 'Reachable', message: sentences.filter(Boolean).join('. ') };
 }
 
-function judgeReadOnly({ location, notes }: Extract<StoreFinding, { readonly kind: 'ready' }>): Verdict {
+function judgeReadOnly({ location, notes }: ReadyFinding): Verdict {
   const sentences = [`${location} can be read. With spec.readOnly, nothing is written or deleted there`, ...notes];
   return { status: 'True', reason: 'ReadOnly', message: sentences.join('. ') };
 }

@@ -106,7 +106,7 @@ describe('a server that refuses to read a missing object, as Ceph does under a c
 
   test('has lost a deleted archive, even if its facts are left', async () => {
     const store = await openWith([kept, `${deleted}.json`], true);
-    const { presence } = await takeInventory(store, 'team', [{ key: kept }, { key: deleted }], {});
+    const { presence } = await takeInventory(store, { namespace: 'team', expected: [{ key: kept }, { key: deleted }] });
     expect(presence).toEqual(['Stored', 'Missing']);
   });
 

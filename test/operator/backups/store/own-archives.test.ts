@@ -52,7 +52,7 @@ function after(then: Records, ...steps: readonly Records[]) {
   const held = new StoreTotals(fakeDependencies({ views: { snapshots: { byIndex: () => records } } }).views);
   const store = storeOf();
   const key = keyOf(store);
-  const counted = { sums: { count: 2, bytes: 20, newest: at(2) }, own: held.own(key, store) };
+  const counted = { count: 2, bytes: 20, newest: at(2) };
   held.now(key, store, counted);
   for (const step of steps) {
     records = step;
@@ -115,7 +115,7 @@ test.each<[string, number, object, object]>([
   const key = keyOf(store);
   const views = { snapshots: { byIndex: () => records }, stores: view(store) };
   const held = new StoreTotals(fakeDependencies({ views }).views);
-  held.now(key, store, { sums: { count: 2, bytes: 20, newest: at(2) }, own: held.own(key, store) });
+  held.now(key, store, { count: 2, bytes: 20, newest: at(2) });
   records = [a];
   held.noteDeleted(key, asDeletedIfExpired(snapshotWith(annotations), Date.now()));
   expect(held.now(key, store)).toMatchObject({ count, bytes: 10 * count });
@@ -134,26 +134,25 @@ test.each<[string, Records, Records, number, number]>([
   ['found an archive of another program, while a record came back', [a, b], [a, b, found], 3, 3],
   ['saw an archive whose snapshot is not complete yet', [a, b], [a, b, saving], 3, 2],
   ['found an archive of another program, while a snapshot waits', [a, b], [a, b, snapshotOf('n')], 3, 3],
-])('the count of a Job that %s', (_, atStart, atEnd, count, expected) => {
-  expect(countByJob(atStart, atEnd, count)).toMatchObject({ count: expected, bytes: 10 * expected });
+])('a count that %s', (_, atStart, atEnd, count, expected) => {
+  expect(countAgain(atStart, atEnd, count)).toMatchObject({ count: expected, bytes: 10 * expected });
 });
 
-test('the count of a Job in another bucket replaces the total of the first', () => {
+test('a count in another bucket replaces the total of the first', () => {
   const moved = storeOf('s', true, { s3: { bucket: 'other' } });
-  expect(countByJob([a, b], [a], 2, moved)).toMatchObject({ count: 2, bytes: 20 });
+  expect(countAgain([a, b], [a], 2, moved)).toMatchObject({ count: 2, bytes: 20 });
 });
 
-/** The contents of a store that held `a` and `b`, after a Job has found `count` archives. */
-function countByJob(atStart: Records, atEnd: Records, count: number, store = storeOf()) {
+/** The contents of a store that held `a` and `b`, after a count has found `count` archives. */
+function countAgain(atStart: Records, atEnd: Records, count: number, store = storeOf()) {
   let records: Records = [a, b];
   const held = new StoreTotals(fakeDependencies({ views: { snapshots: { byIndex: () => records } } }).views);
   const key = keyOf(store);
-  held.now(key, storeOf(), held.acceptJobCount(key, storeOf(), { count: 2, bytes: 20, newest: at(2) }));
+  held.now(key, storeOf(), { count: 2, bytes: 20, newest: at(2) });
   records = atStart;
-  held.noteJobStart(key, store);
+  held.noteCountStart(key, store);
   records = atEnd;
-  const counted = held.acceptJobCount(key, store, { count, bytes: 10 * count, newest: at(2) });
-  return held.now(key, store, counted);
+  return held.now(key, store, { count, bytes: 10 * count, newest: at(2) });
 }
 
 test('an operator that starts continues from the status that the last one wrote', () => {
