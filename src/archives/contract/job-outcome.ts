@@ -1,6 +1,6 @@
 /**
- * What any Job tells the operator: its progress at `GET /progress` while it runs, and its outcome as JSON in the
- * container's termination message when it ends. `job-result.ts` has the results of each verb.
+ * What any Job tells the operator when it ends: its exit status, and JSON in the container's termination message. The
+ * schemas are in `job-result.ts`, which a Job need not load.
  */
 import type { ArchiveResult, JobResult } from './job-result.ts';
 
@@ -12,20 +12,6 @@ export const exitStatus = { done: 0, failed: 1, usage: 2, permanent: 3 } as cons
 
 /** The code of a `send` that failed before any server had a byte of the archive. */
 export const NOT_SENT = 'ARCHIVE_NOT_SENT';
-
-export type Phase =
-  | 'Starting'
-  | 'Hashing'
-  | 'Saving'
-  | 'Copying'
-  | 'Checking'
-  | 'Verifying'
-  | 'Fetching'
-  | 'Sending'
-  | 'Deleting'
-  | 'Planning'
-  | 'Writing'
-  | 'Done';
 
 /** Whether a Job that may find no archive has found one. */
 export const isArchiveResult = (result: JobResult): result is ArchiveResult => 'sizeBytes' in result;

@@ -7,13 +7,27 @@ import type { KindCount, Seal } from '../format/types.ts';
 import type { PackedContents } from '../stores/packed-archives.ts';
 import type { TrialResult } from '../stores/store-trial.ts';
 import type { FoundBackups } from './found-backups.ts';
-import type { Phase } from './job-outcome.ts';
 import type { Verb } from './job-requests.ts';
 import { flag, list, parseJson, passedOn, shape, text } from './shapes.ts';
 
 /** Any number counts: a Job's work must not be lost for a fraction in an estimate. */
 const count = Type.Number();
 
+export type Phase =
+  | 'Starting'
+  | 'Hashing'
+  | 'Saving'
+  | 'Copying'
+  | 'Checking'
+  | 'Verifying'
+  | 'Fetching'
+  | 'Sending'
+  | 'Deleting'
+  | 'Planning'
+  | 'Writing'
+  | 'Done';
+
+/** The answer to `GET /progress`. */
 const progress = shape(
   {
     phase: Type.Unsafe<Phase>(text),

@@ -28,7 +28,7 @@ export type HistoryOrigin = Omit<Type.Static<typeof originSchema>, 'version'>;
 export const formatOrigin = (origin: HistoryOrigin): string => JSON.stringify({ version: 1, ...origin });
 
 /** Undefined if it is damaged, or has an unknown version. */
-export function parseOrigin(json: string): HistoryOrigin | undefined {
+function parseOrigin(json: string): HistoryOrigin | undefined {
   try {
     const value: unknown = JSON.parse(json);
     return Check(originSchema, value) && Date.parse(value.time) >= 0 ? value : undefined;

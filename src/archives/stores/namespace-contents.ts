@@ -54,7 +54,9 @@ export async function takeInventory(
     const compared = await compareListing(listOnce(store, `${namespace}/`, options), question);
     const { sums, listed, unrecorded } = compared;
     // Leaves out files of other programs: each result becomes a RaftSnapshot, and deleting that may delete the file.
-    const earlier = (await Array.fromAsync(withFacts(store, compared.earlier, options))).filter((one) => !one.stranger);
+    const earlier = (await Array.fromAsync(withFacts(store, compared.earlier, options))).filter(
+      ({ stranger }) => !stranger,
+    );
     const own: KnownArchive[] = [];
     const known = await Array.fromAsync(withFacts(store, compared.maybeRecent, options));
     for (const [at, archive] of known.entries()) {

@@ -1,8 +1,8 @@
 import { writeFile } from 'node:fs/promises';
 import { createServer, type Server } from 'node:http';
 import { type FollowReport, REPORT_PATH } from '../../archives/contract/follow-report.ts';
-import { type Phase, terminationMessageLimit, toWritten } from '../../archives/contract/job-outcome.ts';
-import type { JobFailure, JobProgress, JobResult } from '../../archives/contract/job-result.ts';
+import { terminationMessageLimit, toWritten } from '../../archives/contract/job-outcome.ts';
+import type { JobFailure, JobProgress, JobResult, Phase } from '../../archives/contract/job-result.ts';
 import type { Log } from '../../base/log.ts';
 import type { Env } from './command-io.ts';
 

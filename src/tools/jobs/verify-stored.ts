@@ -1,6 +1,5 @@
 import { tmpdir } from 'node:os';
-import type { Phase } from '../../archives/contract/job-outcome.ts';
-import type { ArchiveResult } from '../../archives/contract/job-result.ts';
+import type { ArchiveResult, Phase } from '../../archives/contract/job-result.ts';
 import { type Expectation, expectArchive } from '../../archives/format/check.ts';
 import { openNameless } from '../../archives/format/file.ts';
 import { ArchiveError } from '../../archives/format/types.ts';

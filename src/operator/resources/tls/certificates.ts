@@ -53,7 +53,7 @@ export function secretsOf({ metadata, spec }: RaftCluster): Readonly<Record<Role
 
 /** Where pods find certificates: a folder with tls.crt, tls.key and ca.crt for each role. */
 const CERTIFICATES = '/etc/raftsman/tls';
-export const certificatesAt = (role: Role) => `${CERTIFICATES}/${role}`;
+const certificatesAt = (role: Role) => `${CERTIFICATES}/${role}`;
 /** The roles whose certificate a Job can use to connect to members. It uses the first that exists. */
 export const jobRoles: readonly Role[] = ['operator', 'client'];
 
@@ -103,8 +103,6 @@ export function givenVolume(
   );
   return { name: VOLUME, projected: { defaultMode: 0o440, sources: [...sources, ...more] } };
 }
-export const givenAt = (names: readonly string[]) => names.map((_, at) => `${CERTIFICATES}/${at}`);
-
 /** Undefined: plain text. */
 export function memberTls({ metadata, spec }: RaftCluster): MemberTls | undefined {
   const { mode } = spec.tls;

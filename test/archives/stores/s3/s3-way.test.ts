@@ -106,7 +106,7 @@ test('is trusted in a Job, which finds the certificates where its pod mounts the
     error: { message: expect.stringContaining('spec.s3.ca: ConfigMap company-ca, key ca.crt, does not exist') },
   });
   await writeFile(join(folder, 'ca.crt'), ca.certificate);
-  expect(await check()).toEqual({ key: '', contents: { count: 0, bytes: 0, changesBytes: 0, pages: 0 } });
+  expect(await check()).toEqual({ contents: { count: 0, bytes: 0, changesBytes: 0, pages: 0 } });
 });
 
 describe('a proxy', () => {
