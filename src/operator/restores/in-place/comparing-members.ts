@@ -4,6 +4,7 @@ import type { RaftRestore } from '../../../api/restore.ts';
 import { compareBeginnings, isSameBeginning, leaseLimitOf, pickRules, raisedAbove } from '../../../base/lineage.ts';
 import { quorumOf } from '../../../engines/engine.ts';
 import { SHORT_LEASES } from '../../resources/replacement/restore-rules.ts';
+import { compareData, type DataHashes } from '../replacement/compare-data.ts';
 import type { ReplacedMember } from '../replacement/replaced-members.ts';
 import { beginningAt } from '../replacement/replaced-members.ts';
 import type { RestorePlan } from '../restore-types.ts';
@@ -32,33 +33,27 @@ export function compareMembers(underway: Underway): RestorePlan | Pending {
   return recordStep(underway, next, 'the data of the members are equal. Clients are let in', { endedKeys });
 }
 
-/** Whether only `hash` can compare the members with the archive. An undo has no archive, and so no hash. */
-export function lacksQuickDigest({ status }: RaftRestore): boolean {
+/** An undo and a way back have no archive, so members are then compared with each other. */
+export function findExpectedData({ status }: RaftRestore): DataHashes {
   const { lineage, failure, expectedHash } = status?.replacement ?? {};
   const isRestored = lineage !== undefined && failure === undefined;
-  return isRestored && expectedHash === undefined && status?.archive?.hash !== undefined;
+  return { hash: expectedHash, content: isRestored ? status?.archive?.hash : undefined };
 }
 
-function compareKeys(underway: Underway, compared: readonly ReplacedMember[]): Pending | undefined {
-  const { restore, replacement, state } = underway;
-  const first = replacement.expectedHash ?? compared[0]?.data?.hash;
-  const doubtful = namesOf(compared.filter(({ data }) => data?.hash !== first)).join(', ');
-  if (doubtful === '' && !lacksQuickDigest(restore)) return undefined;
-  // An etcd that has started again may have another hash for the same data. So these are read whole before they count
-  // as different.
-  if (compared.some(({ data }) => data?.content === undefined)) {
+function compareKeys({ restore }: Underway, compared: readonly ReplacedMember[]): Pending | undefined {
+  const expected = findExpectedData(restore);
+  const comparison = compareData(compared, expected);
+  if (comparison.kind === 'equal') return undefined;
+  if (comparison.kind === 'unread') {
+    const doubtful = comparison.doubtful.join(', ');
     const why = doubtful ? `${doubtful} may differ` : 'the archive has no quicker digest';
     return {
       message: `the data of the members are read, because ${why}`,
       failure: `the data of ${doubtful ? `${why}, and` : 'the members'} could not be read`,
     };
   }
-  const { hash: verified } = restore.status?.archive ?? {};
-  const { content = '' } = compared[0]?.data ?? {};
-  const right = state.data === 'restored' && verified?.length === content.length ? verified : content;
-  const differing = compared.filter(({ data }) => data?.content !== right);
-  if (differing.length === 0) return undefined;
-  const message = `the data of ${namesOf(differing).join(', ')} differ from ${right === verified ? 'what was verified' : `those of ${compared[0]?.name}`}`;
+  const right = expected.content === undefined ? `those of ${compared[0]?.name}` : 'what was verified';
+  const message = `the data of ${comparison.differing.join(', ')} differ from ${right}`;
   return { message, failure: message, isHopeless: true };
 }
 

@@ -17,11 +17,12 @@ import { decodeRestoreState, hadNoData, type RestoreStep } from '../../resources
 import { REQUEUE_NOW } from '../../runtime/retry.ts';
 import type { Obstacle, WithCluster } from '../existing-cluster/existing-cluster.ts';
 import { isObstacle, suspensionOf } from '../existing-cluster/existing-cluster.ts';
+import { compareData } from '../replacement/compare-data.ts';
 import type { Questions, ReplacedMember, ReplacedMembers } from '../replacement/replaced-members.ts';
 import { planProgress, planWait } from '../restore-status.ts';
 import type { RestorePlan } from '../restore-types.ts';
 import { describeSilence, hasReportedData, listHopeless } from './absent-members.ts';
-import { compareMembers, lacksQuickDigest } from './comparing-members.ts';
+import { compareMembers, findExpectedData } from './comparing-members.ts';
 import { goalOf } from './goal.ts';
 import { endWithoutWrites, letClientsIn, mayOpen } from './letting-clients-in.ts';
 import type { Pending, Underway } from './replacement-steps.ts';
@@ -225,10 +226,9 @@ function checkHistory(shut: readonly ReplacedMember[], until: number): Pending |
   if (lacking) return fail(`the revisions before ${until} were compacted meanwhile: ${lacking.data?.error}`);
   if (shut.some(({ data }) => data?.hash === undefined))
     return { message: `the members are asked for their data at revision ${until}`, failure };
-  if (new Set(shut.map(({ data }) => data?.hash)).size === 1) return undefined;
-  const contents = new Set(shut.map(({ data }) => data?.content));
-  if (contents.has(undefined)) return { message: `the members' data at revision ${until} are read`, failure };
-  if (contents.size === 1) return undefined;
+  const { kind } = compareData(shut, {});
+  if (kind === 'equal') return undefined;
+  if (kind === 'unread') return { message: `the members' data at revision ${until} are read`, failure };
   return fail(`the members hold different data at revision ${until}: restore an archive instead`);
 }
 
@@ -309,7 +309,7 @@ export function questionsOf(
 ): Questions | undefined {
   const { archive, moment, replacement } = restore.status ?? {};
   if (replacement === undefined || !holdsLock(target, restore)) return undefined;
-  const { step, since, lineage, expectedHash } = replacement;
+  const { step, since, lineage } = replacement;
   const state = decodeRestoreState(replacement);
   const { lineage: present = 1 } = target.status ?? {};
   // Before members make an earlier state out of their present data, all must still have that one.
@@ -323,8 +323,7 @@ export function questionsOf(
     step: `${step} ${since}`,
     revision: step === 'Opening' ? undefined : revision,
     lineage: state.kind === 'abandoned' ? undefined : lineage?.number,
-    expectedHash,
-    needsContent: lacksQuickDigest(restore),
+    expected: findExpectedData(restore),
     endsLeases: leaseLimitOf(lineage) !== undefined,
     move: moves ? step : undefined,
   };

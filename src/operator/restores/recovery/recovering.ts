@@ -24,6 +24,7 @@ import { holdsLock, lockedAgainst, releaseLock, takeLock } from '../../resources
 import { chooseLeaseEnds, describeEndedKeys } from '../../resources/replacement/restore-rules.ts';
 import { note } from '../../runtime/event-words.ts';
 import { REQUEUE_NOW } from '../../runtime/retry.ts';
+import { compareData } from '../replacement/compare-data.ts';
 import { withSalt } from '../replacement/lineage-salt.ts';
 import { beginningAt, countOwnRevisions, findCure, isFull, type Questions } from '../replacement/replaced-members.ts';
 import { COMES_BACK, LOOK_AGAIN_MS, planQuestion, restoreInstead } from './asking.ts';
@@ -453,7 +454,7 @@ function awaitSurvivor(
   if (words && 'damage' in words)
     return askForLogEnds(observed, cluster, before, now, {}, `${damageWords(member, words)}. So `);
   const there = replaced?.members.find(({ name }) => name === member);
-  const { status, data } = there ?? {};
+  const { status } = there ?? {};
   const isAlone = status?.isShut && status.voters === 1 && status.listed === 1;
   if (there?.lineage !== number || !status || !isAlone || status.revision < least) {
     const why =
@@ -473,9 +474,10 @@ function awaitSurvivor(
     const whole = { lineage: before.lineage, revision: before.revision + first - least };
     return recordStep(observed, { ...replacement, step: 'Opening', before: whole }, opens, now, facts);
   }
-  if (before.hash !== undefined && data?.content === undefined)
+  const { kind } = compareData([there], { content: before.hash });
+  if (kind === 'unread')
     return awaitInTime(observed, cluster, `the data of ${member} are compared with what they were before`, now);
-  if (before.hash !== undefined && data?.content !== before.hash)
+  if (kind === 'differs')
     return revive(observed, cluster, 'DataDiffer', `the new data of ${member} differ from what they were before`, now);
   return recordStep(observed, { ...replacement, step: 'Opening' }, opens, now, facts);
 }

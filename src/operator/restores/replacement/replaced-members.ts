@@ -33,6 +33,7 @@ import { admitClients } from '../../resources/replacement/admit-clients.ts';
 import { isHeapFull } from '../../resources/space/space.ts';
 import { messageOf } from '../../runtime/event-words.ts';
 import { type PollAnswer, Polls } from '../../runtime/polls.ts';
+import { type DataHashes, needsWholeRead } from './compare-data.ts';
 
 /** Clients wait all the while, so the members are asked often. */
 const LOOK_MS = 200;
@@ -89,12 +90,8 @@ export interface ReplacedMember {
     /** Its keys and their versions fill its heap, so a higher quota would not help. */
     readonly lacksHeap?: boolean;
   };
-  /** The hash of its data at the revision that matters now, or why there is none. */
-  readonly data?: CallFailure & {
-    readonly hash?: number;
-    /** The hash of its fingerprint. Requested if the other hashes differ, or cannot tell. */
-    readonly content?: string;
-  };
+  /** The hashes of its data at the revision that matters now, or why there is none. */
+  readonly data?: CallFailure & DataHashes;
 }
 
 /** What the members say while their data are replaced, and how the operator's calls to them ended. */
@@ -122,10 +119,8 @@ export interface Questions {
   readonly revision?: number | undefined;
   /** Members whose data are of another lineage do not count. Absent: all do. */
   readonly lineage?: number | undefined;
-  /** The hash that they must have. */
-  readonly expectedHash?: number | undefined;
-  /** Whether their data are read whole even if their hashes agree. */
-  readonly needsContent?: boolean;
+  /** What is known of the data that they must have. */
+  readonly expected?: DataHashes;
   /** Whether their data are read whole in any case. Then they are not asked for a hash. */
   readonly isWhole?: boolean;
   /** Whether their lineage ends leases. They are then asked how many keys that has deleted. */
@@ -182,7 +177,7 @@ export function replacedMembers(deps: Dependencies, wake: (key: Key) => void): R
         forget(key);
         return { members: [], pollingMs: 0, takesWrites: false };
       }
-      const { step, revision, expectedHash, needsContent, isWhole = false, move } = questions;
+      const { step, revision, expected = {}, isWhole = false, move } = questions;
       if (steps.get(key)?.step !== step) steps.set(key, { step, at: deps.clock.monotonic() });
       const engine = deps.engine(target.spec.engine.type);
       const reached = pods.flatMap((pod) => {
@@ -231,10 +226,9 @@ export function replacedMembers(deps: Dependencies, wake: (key: Key) => void): R
         })),
       );
       const known = [...hashes.answers(key).values()].map(({ value }) => value);
-      const differ = new Set([expectedHash, ...known].filter((hash) => hash !== undefined)).size > 1;
       fingerprints.ask(
         key,
-        (isWhole || needsContent || differ ? compares : []).map(({ id, of, endpoint }) => ({
+        (isWhole || needsWholeRead(known, expected) ? compares : []).map(({ id, of, endpoint }) => ({
           id,
           of: `${of} ${revision}`,
           ask: async (signal) =>
