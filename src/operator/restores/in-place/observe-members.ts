@@ -19,7 +19,7 @@ import { podReady, volumeReportOf } from '../../resources/pods/pods.ts';
 import { holdsLock } from '../../resources/replacement/lock.ts';
 import { Polls } from '../../runtime/polls.ts';
 import type { ExistingFacts, Volumes } from '../existing-cluster/existing-cluster.ts';
-import { replacedMembers } from '../replacement/replaced-members.ts';
+import { CALL_TIMEOUT_MS, reachMembers, replacedMembers } from '../replacement/replaced-members.ts';
 import { questionsOf } from './replacing-data.ts';
 
 /**
@@ -28,7 +28,6 @@ import { questionsOf } from './replacing-data.ts';
  */
 const USERS_MS = 30_000;
 const VOLUME_MS = 10_000;
-const CALL_TIMEOUT_MS = 5_000;
 
 export interface InPlaceObserver {
   observe(restore: Live<RaftRestore>, target: Live<RaftCluster>): ExistingFacts;
@@ -56,13 +55,14 @@ export function inPlaceObserver(
     const key = keyOf(restore);
     const engine = deps.engine(target.spec.engine.type);
     const { step = 'Shutting' } = restore.status?.replacement ?? {};
-    const questions = ((step === 'Shutting' || step === 'Comparing') && engine.volume ? pods : []).flatMap((pod) => {
-      const endpoint = deps.certificates.endpoint(target, pod);
-      const ask = async (signal: AbortSignal) => ({
-        report: await engine.volume!(endpoint!, { signal, timeoutMs: CALL_TIMEOUT_MS }),
-      });
-      return endpoint ? [{ id: pod.metadata.name, of: `${pod.metadata.uid} ${endpoint.url}`, ask }] : [];
-    });
+    const asked = (step === 'Shutting' || step === 'Comparing') && engine.volume ? pods : [];
+    const questions = reachMembers(deps, target, asked).map(({ id, of, endpoint }) => ({
+      id,
+      of,
+      ask: async (signal: AbortSignal) => ({
+        report: await engine.volume!(endpoint, { signal, timeoutMs: CALL_TIMEOUT_MS }),
+      }),
+    }));
     volumePolls.ask(key, questions);
     const answers = volumePolls.answers(key);
     const reports = pods.flatMap((pod) => {

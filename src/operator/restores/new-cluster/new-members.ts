@@ -15,11 +15,16 @@ import { isLasting } from '../../resources/labels.ts';
 import { memberNames } from '../../resources/names.ts';
 import { podReady } from '../../resources/pods/pods.ts';
 import { type PollAnswer, Polls, type Question } from '../../runtime/polls.ts';
-import { readCallFailure, readEndedKeys, WHOLE_READ_MS } from '../replacement/replaced-members.ts';
+import {
+  CALL_TIMEOUT_MS,
+  reachMembers,
+  readCallFailure,
+  readEndedKeys,
+  WHOLE_READ_MS,
+} from '../replacement/replaced-members.ts';
 import { compare, isServing } from './new-cluster-plan.ts';
 import type { MemberAnswers, MemberFingerprint } from './new-cluster-types.ts';
 
-const CALL_TIMEOUT_MS = 5_000;
 const LOOK_MS = 2_000;
 const RETRY_MS = { first: 1_000, max: 30_000 } as const;
 
@@ -90,10 +95,7 @@ export function restoredMembers(deps: Dependencies, wake: (key: Key) => void): R
       const archived = { ...archive, revision, ...(!isLasting(restore) && { recordsHash: undefined }) };
       const shares = hashedShares.get(key) ?? new Map<string, number>();
       hashedShares.set(key, shares);
-      const reached = pods.flatMap((pod) => {
-        const endpoint = deps.certificates.endpoint(target, pod);
-        return endpoint ? [{ pod, endpoint, id: pod.metadata.name, of: `${pod.metadata.uid} ${endpoint.url}` }] : [];
-      });
+      const reached = reachMembers(deps, target, pods);
       const endpoints = reached.map(({ endpoint }) => endpoint);
       statusPolls.ask(
         key,

@@ -22,7 +22,7 @@ import {
   type Watch,
   watch,
 } from '../../runtime/runtime-types.ts';
-import { replacedMembers, WHOLE_READ_MS } from '../replacement/replaced-members.ts';
+import { reachMembers, replacedMembers, WHOLE_READ_MS } from '../replacement/replaced-members.ts';
 import { findFurthest } from './changes-instead.ts';
 import { findChosen, questionsOf } from './recovering.ts';
 import { planRecovery } from './recovery-plan.ts';
@@ -71,25 +71,27 @@ export function recoveryController(deps: Dependencies, polled: Polled): Recovery
 
   /** The data of the best survivor are read while the user decides, so that no client has to wait for it later. */
   function hashOf(
-    { metadata, status }: Live<RaftRecovery>,
+    recovery: Live<RaftRecovery>,
     cluster: Live<RaftCluster>,
+    members: readonly Live<Pod>[],
     answers: ReadonlyMap<string, MemberStatus>,
   ): string | undefined {
-    const key = keyOf({ namespace: metadata.namespace ?? '', name: metadata.name });
-    const name = status?.state === 'NeedsAcknowledgement' && !status.replacement ? status.best : undefined;
-    const pod = name === undefined ? undefined : views.pods.get(keyBeside(cluster, name));
-    const { revision } = answers.get(name ?? '') ?? {};
-    const endpoint = pod && deps.certificates.endpoint(cluster, pod);
-    const comparesItself = profileOf(cluster.spec.engine.type).appliesLogFirst;
-    if (name === undefined || !endpoint || revision === undefined || comparesItself) {
-      hashes.ask(key, []);
-      return undefined;
-    }
-    const engine = deps.engine(cluster.spec.engine.type);
-    const ask = async (signal: AbortSignal) =>
-      (await engine.fingerprint(endpoint, revision, { signal, timeoutMs: WHOLE_READ_MS })).hash;
-    hashes.ask(key, [{ id: name, of: `${pod.metadata.uid} ${endpoint.url} ${revision}`, ask }]);
-    return hashes.answer(key, name)?.value;
+    const { state, replacement, best = '' } = recovery.status ?? {};
+    const { type } = cluster.spec.engine;
+    const { revision } = answers.get(best) ?? {};
+    const comparesItself = profileOf(type).appliesLogFirst;
+    const isDue = state === 'NeedsAcknowledgement' && !replacement && revision !== undefined && !comparesItself;
+    const survivor = members.filter(({ metadata }) => isDue && metadata.name === best);
+    hashes.ask(
+      keyOf(recovery),
+      reachMembers(deps, cluster, survivor).map(({ id, of, endpoint }) => ({
+        id,
+        of: `${of} ${revision}`,
+        ask: async (signal) =>
+          (await deps.engine(type).fingerprint(endpoint, revision, { signal, timeoutMs: WHOLE_READ_MS })).hash,
+      })),
+    );
+    return hashes.answer(keyOf(recovery), best)?.value;
   }
 
   function observe(recovery: Live<RaftRecovery>): RecoveryObserved {
@@ -117,7 +119,7 @@ export function recoveryController(deps: Dependencies, polled: Polled): Recovery
       ...(own && status?.completionTime === undefined
         ? {
             changes: findFurthest(own, deps.changes.inStores(clusterKey)),
-            hash: hashOf(recovery, own, answers),
+            hash: hashOf(recovery, own, members, answers),
             replaced: replaced.poll(key, isHolder ? questionsOf(recovery) : undefined, own, wanted),
           }
         : {}),

@@ -37,7 +37,7 @@ import { type DataHashes, needsWholeRead } from './compare-data.ts';
 
 /** Clients wait all the while, so the members are asked often. */
 const LOOK_MS = 200;
-const CALL_TIMEOUT_MS = 5_000;
+export const CALL_TIMEOUT_MS = 5_000;
 /** A kubelet reports the end of a container within seconds. */
 const SILENT_MS = 30_000;
 /** An overloaded kubelet gets this long. */
@@ -177,17 +177,12 @@ export function replacedMembers(deps: Dependencies, wake: (key: Key) => void): R
         forget(key);
         return { members: [], pollingMs: 0, takesWrites: false };
       }
-      const { step, revision, expected = {}, isWhole = false, move } = questions;
+      const { step, lineage, revision, expected = {}, isWhole = false, move } = questions;
       if (steps.get(key)?.step !== step) steps.set(key, { step, at: deps.clock.monotonic() });
       const engine = deps.engine(target.spec.engine.type);
-      const reached = pods.flatMap((pod) => {
-        const endpoint = deps.certificates.endpoint(target, pod);
-        const { name, uid } = pod.metadata;
-        const lineage = lineageOn(pod.metadata);
-        return endpoint ? [{ id: name, of: `${uid} ${endpoint.url}`, endpoint, pod, lineage }] : [];
-      });
+      const reached = reachMembers(deps, target, pods);
       // Members of an earlier lineage may still run, and be a majority of theirs. They must stay shut.
-      const present = reached.filter(({ lineage }) => lineage === (questions.lineage ?? lineage));
+      const present = reached.filter(({ pod }) => lineage === undefined || lineageOn(pod.metadata) === lineage);
       const endpoints = present.map(({ endpoint }) => endpoint);
       const askUsers = (signal: AbortSignal) => engine.users!.areOn(endpoints, { signal, timeoutMs: CALL_TIMEOUT_MS });
       const asksUsers = move === 'Shutting' && engine.users !== undefined;
@@ -267,6 +262,14 @@ export function replacedMembers(deps: Dependencies, wake: (key: Key) => void): R
       for (const each of all) each.close();
     },
   };
+}
+
+/** The members that have an address. With `of` in a question, its answer does not count for the member's next pod. */
+export function reachMembers({ certificates }: Dependencies, cluster: Live<RaftCluster>, pods: readonly Live<Pod>[]) {
+  return pods.flatMap((pod) => {
+    const endpoint = certificates.endpoint(cluster, pod);
+    return endpoint ? [{ id: pod.metadata.name, of: `${pod.metadata.uid} ${endpoint.url}`, endpoint, pod }] : [];
+  });
 }
 
 function describePod(pod: Live<Pod>): ReplacedMember {
