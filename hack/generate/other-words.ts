@@ -16,6 +16,7 @@ const groups = {
   'verdicts on archived changes': 'Damaged Different Equal NoBase NoChanges',
   'faults in the trial of a store': 'Saves',
   'answers of stores, and choices of autoRestore': 'Denied Empty One Silent Wait',
+  'states of a restore in place': 'Abandoned Cancelled FallingBack KeepingWrites RollingBack',
   'why a restore takes the users of its backup': 'Asked CreatedAgain NoData OnlyThenOn Undo',
   'verdicts on members': 'Agreed Differ NoMajority',
   'reasons of events': `AddingMember AlarmEnded AlarmStands ArchiveLeft ArchiveProven ArchivesElsewhere ArchivesFound CertificateAuthority ChangesFound

@@ -346,6 +346,12 @@ const replacement = Type.Object(
       ['Saving', 'Verifying', 'Shutting', 'Replacing', 'Comparing', 'Opening', 'Returning'],
       'The current step. Saving: a snapshot is taken first. Verifying: the data to restore are read. Shutting: clients are kept out. Replacing: the members start with the restored data. Comparing: the data of all members are compared. Opening: clients are let in again. Returning: the cluster gets back the data that it had before.',
     ),
+    state: Type.Optional(
+      choice(
+        ['Restoring', 'KeepingWrites', 'Cancelled', 'Abandoned', 'RollingBack', 'FallingBack'],
+        'Which data the cluster ends with. Restoring: the restored data. Only this state ends in success. KeepingWrites: the restored data without a comparison, since a client has ended the alarm and may have written. Cancelled: its own data, since the restore failed before it asked for others. Abandoned: its own data, since it did not take up the others. RollingBack: its old data, at a higher revision. FallingBack: its old data as the members left them.',
+      ),
+    ),
     since: time('The time when this step began.'),
     failure: Type.Optional(text('Why the cluster gets back the data that it had before.', 4096)),
     server: Type.Optional(

@@ -7,7 +7,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
     helm.sh/resource-policy: keep
-    raftsman.dev/extent: "755"
+    raftsman.dev/extent: "762"
 spec:
   group: raftsman.dev
   names:
@@ -3354,6 +3354,20 @@ spec:
                         - Comparing
                         - Opening
                         - Returning
+                    state:
+                      description: "Which data the cluster ends with. Restoring: the restored data. Only this state ends in success.
+                        KeepingWrites: the restored data without a comparison, since a client has ended the alarm and
+                        may have written. Cancelled: its own data, since the restore failed before it asked for others.
+                        Abandoned: its own data, since it did not take up the others. RollingBack: its old data, at a
+                        higher revision. FallingBack: its old data as the members left them."
+                      type: string
+                      enum:
+                        - Restoring
+                        - KeepingWrites
+                        - Cancelled
+                        - Abandoned
+                        - RollingBack
+                        - FallingBack
                     since:
                       description: The time when this step began.
                       type: string

@@ -84,7 +84,7 @@ function hasReplaced({ metadata }: Live<RaftCluster>, record: Replacer): boolean
   if (startTime < metadata.creationTimestamp) return false;
   if (record.kind === raftRecovery.kind) return true;
   const { orderedFor, replacement: own } = record.status!;
-  return (orderedFor?.uid ?? metadata.uid) === metadata.uid && decodeRestoreState(own!).kind !== 'abandoned';
+  return (orderedFor?.uid ?? metadata.uid) === metadata.uid && decodeRestoreState(own!).kind !== 'Abandoned';
 }
 
 /** Adds the lineages that the cluster has left since its status was last written. */

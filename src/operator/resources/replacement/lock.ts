@@ -172,7 +172,7 @@ export function replacementOf(cluster: Live<AnyCluster>, views: Holders): Wanted
     isRestore: true,
     ...(server !== undefined && { server }),
     ...(hadNoData(replacement) && { isForEmptyDisks: true }),
-    ...(lineage && kind !== 'abandoned' && { lineage }),
+    ...(lineage && kind !== 'Abandoned' && { lineage }),
   };
 }
 

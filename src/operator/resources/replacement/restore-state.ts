@@ -1,7 +1,4 @@
-/**
- * The state of a restore in place. Its status spreads that over several fields, which other versions read too, and this
- * file decodes them. docs/internals/restores.md draws the states.
- */
+/** The state of a restore in place, as its status records it. docs/internals/restores.md draws the states. */
 
 import type { Replacement } from '../../../api/restore.ts';
 
@@ -11,47 +8,30 @@ import type { Replacement } from '../../../api/restore.ts';
  */
 export type RestoreStep = Exclude<Replacement['step'], 'Saving' | 'Verifying'> | 'Rechecking' | 'Reviving';
 
-/** The cluster is to end with the restored data. */
-interface Forward {
-  readonly data: 'restored';
-  readonly step: RestoreStep;
-  readonly failure?: undefined;
-}
+export type StateName = NonNullable<Replacement['state']>;
 
-/** The cluster is to end with the data that it had before. */
-export interface Backward {
-  readonly data: 'old';
-  readonly step: RestoreStep;
-  /** The first thing that went wrong. */
-  readonly failure: string;
-}
-
-export type RestoreState =
-  /** Nothing has gone wrong. Only this state ends in success. */
-  | (Forward & { readonly kind: 'restoring' })
-  /** A client has ended the alarm, and may have written. So the members keep the restored data without a comparison. */
-  | (Forward & { readonly kind: 'keepingWrites' })
-  /** The restore failed before it asked for a new lineage. */
-  | (Backward & { readonly kind: 'cancelled' })
-  /** The restore asked for a new lineage, which the cluster has not taken up and must not take up any more. */
-  | (Backward & { readonly kind: 'abandoned' })
-  /** The members make one more lineage out of the data that they have put aside. */
-  | (Backward & { readonly kind: 'rollingBack' })
-  /** The members start with earlier folders, as they left them. */
-  | (Backward & { readonly kind: 'fallingBack' });
+export type RestoreState = { readonly kind: StateName; readonly step: RestoreStep } & (
+  | { readonly data: 'restored'; readonly failure?: undefined }
+  /** `failure`: the first thing that went wrong. */
+  | { readonly data: 'old'; readonly failure: string }
+);
 
 export function decodeRestoreState(replacement: Replacement): RestoreState {
-  const { failure, lineage, before, compared } = replacement;
+  const { state = 'Restoring', failure } = replacement;
+  // After a rollback of the operator, 0.11.0 leaves this one state without changing the name.
+  const kind = state === 'Restoring' ? inferName(replacement) : state;
   const step = stepOf(replacement);
-  if (failure === undefined) {
-    const keepsWrites = replacement.step === 'Returning' || (step === 'Opening' && compared === 0);
-    return { kind: keepsWrites ? 'keepingWrites' : 'restoring', data: 'restored', step };
-  }
-  const backward = { data: 'old', step, failure } as const;
-  if (before === undefined) return { kind: 'cancelled', ...backward };
+  return failure === undefined ? { kind, step, data: 'restored' } : { kind, step, data: 'old', failure };
+}
+
+/** A stored status may have no name: 0.11.0 wrote none, and its CRD drops it. */
+function inferName({ step, failure, lineage, before, compared }: Replacement): StateName {
+  if (failure === undefined)
+    return step === 'Returning' || (step === 'Opening' && compared === 0) ? 'KeepingWrites' : 'Restoring';
+  if (before === undefined) return 'Cancelled';
   // Every way back has a higher lineage than the first attempt.
-  if (step === 'Opening' && lineage?.number === before.lineage + 1) return { kind: 'abandoned', ...backward };
-  return { kind: lineage?.origin?.untouched === undefined ? 'rollingBack' : 'fallingBack', ...backward };
+  if (step === 'Opening' && lineage?.number === before.lineage + 1) return 'Abandoned';
+  return lineage?.origin?.untouched === undefined ? 'RollingBack' : 'FallingBack';
 }
 
 /** Whether the restore began after all members had lost their data. */

@@ -10,7 +10,15 @@ import { beginningAt } from '../replacement/replaced-members.ts';
 import type { RestorePlan } from '../restore-types.ts';
 import { describeSilence, hasReportedData, listHopeless } from './absent-members.ts';
 import type { Pending, Underway } from './replacement-steps.ts';
-import { ABSENT_MS, expectHashAt, hasTakenWrites, listBeginners, namesOf, recordStep } from './replacement-steps.ts';
+import {
+  ABSENT_MS,
+  advance,
+  expectHashAt,
+  hasTakenWrites,
+  listBeginners,
+  namesOf,
+  recordStep,
+} from './replacement-steps.ts';
 
 export function compareMembers(underway: Underway): RestorePlan | Pending {
   const { replacement, ageMs } = underway;
@@ -29,8 +37,8 @@ export function compareMembers(underway: Underway): RestorePlan | Pending {
   if (unsure) return unsure;
   const { endedKeys } = compared.find((member) => member.endedKeys !== undefined) ?? {};
   if (endedKeys === undefined && leaseLimitOf(replacement.lineage) !== undefined && ageMs < ABSENT_MS) return waiting;
-  const next = { ...replacement, step: 'Opening', compared: compared.length } as const;
-  return recordStep(underway, next, 'the data of the members are equal. Clients are let in', { endedKeys });
+  const next = { step: 'Opening', compared: compared.length } as const;
+  return advance(underway, next, 'the data of the members are equal. Clients are let in', { endedKeys });
 }
 
 /** An undo and a way back have no archive, so members are then compared with each other. */
@@ -98,6 +106,7 @@ function compareBeginners(underway: Underway, compared: readonly ReplacedMember[
       ...(state.data === 'old'
         ? { step: 'Returning', failure: state.failure }
         : { step: 'Replacing', ...expectHashAt(underway, lineage.revision) }),
+      state: state.kind,
       lineage,
       before,
     },

@@ -11,7 +11,7 @@ import { jobNames } from '../../resources/names.ts';
 import { undoTime } from '../../resources/replacement/kept-aside.ts';
 import { isAbandonRecorded, recordAbandon } from '../../resources/replacement/lock.ts';
 import { describeEndedKeys, describeUsersRule } from '../../resources/replacement/restore-rules.ts';
-import { type Backward, hadNoData, type RestoreState } from '../../resources/replacement/restore-state.ts';
+import { hadNoData, type RestoreState } from '../../resources/replacement/restore-state.ts';
 import { describeUndo } from '../../resources/replacement/undo-words.ts';
 import { storeFor } from '../../resources/stores/store-readiness.ts';
 import { counted } from '../../resources/words/units.ts';
@@ -33,12 +33,12 @@ const NOTE_MS = 60_000;
  * taken them up, or never will.
  */
 export function mayOpen(state: RestoreState, status: RaftClusterStatus | undefined): boolean {
-  return state.kind !== 'abandoned' || isAbandonRecorded(status?.operation);
+  return state.kind !== 'Abandoned' || isAbandonRecorded(status?.operation);
 }
 
 export function letClientsIn(underway: Underway): RestorePlan | Pending {
   const { restore, replaced, target, replacement, state, now } = underway;
-  if (state.kind === 'abandoned') {
+  if (state.data === 'old' && state.kind === 'Abandoned') {
     if (target.status?.lineage === replacement.lineage?.number) return rollBack(underway, state.failure);
     if (!mayOpen(state, target.status)) return { actions: [recordAbandon(restore, now)], requeueAfterMs: REQUEUE_NOW };
   }
@@ -51,8 +51,8 @@ export function letClientsIn(underway: Underway): RestorePlan | Pending {
       isHopeless: replaced !== undefined && isFull(replaced),
     };
   }
-  if (state.kind === 'restoring') return recordOrigin(underway);
-  if (state.kind === 'keepingWrites') return endUncompared(underway);
+  if (state.kind === 'Restoring') return recordOrigin(underway);
+  if (state.kind === 'KeepingWrites') return endUncompared(underway);
   return planEnd(
     underway,
     'Failed',
@@ -61,8 +61,8 @@ export function letClientsIn(underway: Underway): RestorePlan | Pending {
   );
 }
 
-const describeOldData = ({ kind }: RestoreState & Backward): string =>
-  kind === 'rollingBack' ? 'It has the data again that it had before' : 'Its data are as they were';
+const describeOldData = ({ kind }: RestoreState): string =>
+  kind === 'RollingBack' ? 'It has the data again that it had before' : 'Its data are as they were';
 
 /** The restore ends although the cluster takes no writes: what cures that needs the lock. */
 export function endWithoutWrites(underway: Underway, why: string): RestorePlan {

@@ -7,7 +7,7 @@ import { raisedAbove } from '../../../base/lineage.ts';
 import { quorumOf } from '../../../engines/engine.ts';
 import { profileOf } from '../../../engines/register.ts';
 import type { ServerWait } from '../../archive-server/server-plan.ts';
-import { hadNoData, type RestoreState } from '../../resources/replacement/restore-state.ts';
+import { hadNoData, type RestoreState, type StateName } from '../../resources/replacement/restore-state.ts';
 import { REQUEUE_NOW } from '../../runtime/retry.ts';
 import type { WithCluster } from '../existing-cluster/existing-cluster.ts';
 import { withSalt } from '../replacement/lineage-salt.ts';
@@ -46,7 +46,7 @@ export const ABSENT_MS = 10_000;
 /** Records a step. It is taken in the reconciles after that. */
 export function recordStep(
   observed: WithCluster & { readonly now: Date },
-  next: Omit<Replacement, 'since'>,
+  next: Omit<Replacement, 'since'> & { readonly state: StateName },
   message: string,
   facts: RestoreFacts = {},
 ): RestorePlan {
@@ -58,6 +58,10 @@ export function recordStep(
     requeueAfterMs: REQUEUE_NOW,
   };
 }
+
+/** Records another step of the same state. */
+export const advance = (underway: Underway, changes: Partial<Replacement>, message: string, facts?: RestoreFacts) =>
+  recordStep(underway, { ...underway.replacement, ...changes, state: underway.state.kind }, message, facts);
 
 /**
  * `members`: those that start with the goal's data. `server`: the archive server, if no earlier step has recorded it.
@@ -83,7 +87,15 @@ export function beginReplacing(
   const expected = expectHashAt(observed, raised);
   return recordStep(
     observed,
-    { ...status?.replacement, ...(server && { server }), step: 'Replacing', lineage, before, ...expected },
+    {
+      ...status?.replacement,
+      ...(server && { server }),
+      state: 'Restoring',
+      step: 'Replacing',
+      lineage,
+      before,
+      ...expected,
+    },
     `${members.join(', ')} ${members.length === 1 ? 'starts' : 'start'} with the data of revision ${goal.revision}`,
     { backupUsers, ...(!status?.archive && { archive: { revision: goal.revision } }) },
   );
@@ -98,9 +110,10 @@ export function expectHashAt({ restore, target }: WithCluster, revision: number)
 
 /** Nothing was replaced yet: clients are let in again, and the cluster is as it was. */
 export function abandon(underway: Underway, failure: string): RestorePlan {
+  const { replacement } = underway;
   return recordStep(
     underway,
-    { ...underway.replacement, step: 'Opening', failure },
+    { ...replacement, state: replacement.lineage ? 'Abandoned' : 'Cancelled', step: 'Opening', failure },
     `${failure}. Clients are let in again`,
   );
 }
@@ -120,7 +133,7 @@ export function rollBack(underway: Underway, failure: string): RestorePlan {
   const message = `${failure}. The members get their old data back`;
   return recordStep(
     underway,
-    { step: 'Returning', failure, lineage: next, before, ...recordRestored(underway) },
+    { state: 'RollingBack', step: 'Returning', failure, lineage: next, before, ...recordRestored(underway) },
     message,
   );
 }
@@ -146,7 +159,7 @@ export function revive(underway: Underway, failure: string): RestorePlan {
   const message = `${failure}. The members start with their old data as they left them`;
   return recordStep(
     underway,
-    { step: 'Returning', failure, lineage: next, before, ...recordRestored(underway) },
+    { state: 'FallingBack', step: 'Returning', failure, lineage: next, before, ...recordRestored(underway) },
     message,
   );
 }
@@ -154,7 +167,7 @@ export function revive(underway: Underway, failure: string): RestorePlan {
 /** The first way back records the restored data, and later ones keep that record. */
 function recordRestored({ replacement, state }: Underway): Pick<Replacement, 'returnsFrom'> {
   const { returnsFrom, lineage } = replacement;
-  if (state.data === 'old' && state.kind !== 'abandoned') return returnsFrom ? { returnsFrom } : {};
+  if (state.data === 'old' && state.kind !== 'Abandoned') return returnsFrom ? { returnsFrom } : {};
   return { returnsFrom: { lineage: lineage!.number, members: lineage!.members ?? [] } };
 }
 
@@ -198,9 +211,11 @@ export function reviveRefused(underway: Underway, isLastChance: boolean): Restor
 function reviveWritten(underway: Underway, untouched: number, failure: string | undefined): RestorePlan {
   const { lineage, before } = underway.replacement;
   const next = { number: lineage!.number + 1, origin: { untouched } };
+  const course =
+    failure === undefined ? { state: 'KeepingWrites' as const } : { state: 'FallingBack' as const, failure };
   return recordStep(
     underway,
-    { step: 'Returning', ...(failure !== undefined && { failure }), lineage: next, before, compared: 0 },
+    { ...course, step: 'Returning', lineage: next, before, compared: 0 },
     'a client has ended the alarm, and may have written, so the members start with those data again',
   );
 }

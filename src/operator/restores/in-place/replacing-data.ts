@@ -29,6 +29,7 @@ import type { Pending, Underway } from './replacement-steps.ts';
 import {
   ABSENT_MS,
   abandon,
+  advance,
   beginReplacing,
   hasTakenWrites,
   listBeginners,
@@ -69,7 +70,11 @@ export function planReplacement(
   const locking = acquireLock(observed, now);
   if (locking) return locking;
   if (replacement === undefined)
-    return recordStep({ ...observed, now }, { step: 'Shutting', ...(server && { server }) }, 'clients are kept out');
+    return recordStep(
+      { ...observed, now },
+      { state: 'Restoring', step: 'Shutting', ...(server && { server }) },
+      'clients are kept out',
+    );
   // After a time without an operator, members first get the time to answer.
   const { pollingMs = 0 } = replaced ?? {};
   const ageMs = pollingMs < ABSENT_MS ? pollingMs : now.getTime() - Date.parse(replacement.since);
@@ -79,7 +84,7 @@ export function planReplacement(
   const standstill = step === 'Shutting' ? undefined : standstillOf(underway);
   // The time in which the members could do nothing does not count.
   if (!standstill && findCondition(conditions, 'Complete')?.reason !== replacement.step)
-    return recordStep(underway, replacement, 'the restore goes on');
+    return advance(underway, {}, 'the restore goes on');
   const outcome = isWithdrawn(underway) ? withdrawal : (reviveRefused(underway, false) ?? steps[step](underway));
   if ('actions' in outcome) return outcome;
   if (outcome.isHopeless && isUntaken(underway)) return abandon(underway, outcome.failure);
@@ -112,7 +117,7 @@ function takeExit(underway: Underway, why: string, isUrgent: boolean): RestorePl
   if (hasTakenWrites(underway))
     return recordStep(
       underway,
-      { ...replacement, step: 'Opening', compared: 0 },
+      { ...replacement, state: state.data === 'old' ? state.kind : 'KeepingWrites', step: 'Opening', compared: 0 },
       `${why}. A client has ended the alarm, and may have written, so the members keep these data`,
     );
   const goBack = isUrgent || exit === 'Reviving' ? revive : rollBack;
@@ -143,7 +148,7 @@ const withdrawal: Pending = {
 
 /** A user who deletes the restore before its data are accepted gets the cluster back as it was. */
 function isWithdrawn({ restore, state }: Underway): boolean {
-  const isStoppable = state.kind === 'restoring' && state.step !== 'Opening';
+  const isStoppable = state.kind === 'Restoring' && state.step !== 'Opening';
   return restore.metadata.deletionTimestamp !== undefined && isStoppable;
 }
 
@@ -157,7 +162,7 @@ function isUntaken(underway: Underway): boolean {
 /** Why the members cannot get on, until a user acts. No exit would help, since each needs new pods. */
 function standstillOf(underway: Underway): Obstacle | undefined {
   const { target, replacement, state, ageMs, restore } = underway;
-  if (state.kind === 'abandoned' || isUntaken(underway)) return undefined;
+  if (state.kind === 'Abandoned' || isUntaken(underway)) return undefined;
   const suspension = suspensionOf(target);
   if (suspension || replacement.lineage === undefined || state.step === 'Opening') return suspension;
   const progressing = findCondition(target.status?.conditions, 'Progressing');
@@ -175,7 +180,7 @@ function standstillOf(underway: Underway): Obstacle | undefined {
 function isRecoveryDue(underway: Underway): boolean {
   const { recoveries = [], replacement, state, replaced } = underway;
   const members =
-    replacement.lineage && state.kind !== 'abandoned' ? listBeginners(underway) : (replaced?.members ?? []);
+    replacement.lineage && state.kind !== 'Abandoned' ? listBeginners(underway) : (replaced?.members ?? []);
   return (
     recoveries.some(({ status }) => status?.state === 'Looking') && !members.some(({ status }) => status?.hasLeader)
   );
@@ -253,7 +258,7 @@ function awaitNewData(underway: Underway): RestorePlan | Pending {
   const hopeless = listHopeless(underway);
   const isAll = there.length + hopeless.length === names.length;
   if (there.length >= quorumOf(names.length) && (isAll || ageMs >= START_MS))
-    return recordStep(underway, { ...replacement, step: 'Comparing' }, 'the data of the members are compared');
+    return advance(underway, { step: 'Comparing' }, 'the data of the members are compared');
   const missing = names.filter((name) => !namesOf(there).includes(name));
   // A member that cannot fetch its archive knows only that an address does not answer.
   const why = serverWait
@@ -277,11 +282,7 @@ function awaitNewData(underway: Underway): RestorePlan | Pending {
 function awaitOldData(underway: Underway): RestorePlan | Pending {
   const members = listBeginners(underway);
   if (members.some(({ status }) => status?.hasLeader))
-    return recordStep(
-      underway,
-      { ...underway.replacement, step: 'Opening' },
-      `the members have ${describeData(underway)}. Clients are let in`,
-    );
+    return advance(underway, { step: 'Opening' }, `the members have ${describeData(underway)}. Clients are let in`);
   const why = describeObstacle(members);
   return {
     message: `the members start with ${describeData(underway)} as they left them${describeSilence(underway) ?? why}`,
@@ -322,7 +323,7 @@ export function questionsOf(
   return {
     step: `${step} ${since}`,
     revision: step === 'Opening' ? undefined : revision,
-    lineage: state.kind === 'abandoned' ? undefined : lineage?.number,
+    lineage: state.kind === 'Abandoned' ? undefined : lineage?.number,
     expected: findExpectedData(restore),
     endsLeases: leaseLimitOf(lineage) !== undefined,
     move: moves ? step : undefined,

@@ -59,7 +59,7 @@ export function keepServer(
   const served = describeServed(observed);
   if (replacement?.server === undefined || !served) return goOn();
   const { kind, step } = decodeRestoreState(replacement);
-  if (kind !== 'restoring' || step === 'Opening') return goOn();
+  if (kind !== 'Restoring' || step === 'Opening') return goOn();
   const { actions, wait } = planServer(observed, { ...served, name: replacement.server }, now);
   const plan = goOn(wait);
   return { ...plan, actions: [...plan.actions, ...actions] };

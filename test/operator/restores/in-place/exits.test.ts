@@ -101,6 +101,9 @@ function planAfter(step: RestoreStep, look: Look = {}) {
   };
   const status = planRestore(observed, now).actions.find((action) => action.kind === 'status')!.status;
   const complete = findCondition(status.conditions, 'Complete')!;
+  // A new step names its state, and that is the state which 0.11.0 would find without the name.
+  if (status.replacement!.since !== replacement.since)
+    expect(status.replacement!.state).toBe(decodeRestoreState({ ...status.replacement!, state: undefined }).kind);
   return {
     ...status.replacement!,
     next: status.completionTime ? complete.reason : decodeRestoreState(status.replacement!).step,
