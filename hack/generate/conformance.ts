@@ -22,6 +22,7 @@ import { titlesIn } from '../../test/architecture/titles.ts';
 import { allTestFiles } from '../../test/runner/suites.ts';
 
 const root = resolve(import.meta.dirname, '../..');
+export const divergencePages = ['src/member/raft/README.md', 'docs/internals/divergence.md'];
 const document = join(root, 'test/architecture/conformance.md');
 
 export const ids = Object.keys(statements) as readonly StatementId[];
@@ -83,13 +84,13 @@ const sourceOf = (id: string): Source => id.replace(/-?\d+$/, '') as Source;
 export function report(): string {
   const cell = (text: string) => text.replaceAll('|', '\\|').replaceAll('<', '&lt;');
   const row = (...cells: readonly string[]) => `| ${cells.map(cell).join(' | ')} |`;
-  const discussed = new Set(idsIn(textOf('docs/internals/divergence.md')));
+  const discussed = divergencePages.map((page) => ({ page, named: new Set(idsIn(textOf(page))) }));
   const disputed = new Set(disagreements.flatMap(([, said]) => idsIn(said)));
   const difference = (id: StatementId) =>
     [
       differences[id],
       disputed.has(id) ? '[Sources disagree](#where-the-sources-disagree).' : undefined,
-      discussed.has(id) ? '[Discussed](../../docs/internals/divergence.md).' : undefined,
+      ...discussed.filter(({ named }) => named.has(id)).map(({ page }) => `[Discussed](../../${page}).`),
     ]
       .filter((part) => part !== undefined)
       .join(' ');
@@ -107,7 +108,7 @@ export function report(): string {
     `The embedded engine is held to these ${ids.length} statements. Most are what five other programs do with Raft's snapshots and logs; the`,
     "rest comes from Raft's thesis and from what trusted systems promise. The letters of an id stand for the source, which the headings",
     'name. Where the engine does something else than a source on purpose, the last column says so, and the tests prove what the engine',
-    "does. How it differs from Raft's thesis and from etcd as it is today is in [divergence.md](../../docs/internals/divergence.md).",
+    "does. It also differs [from Raft's thesis](../../src/member/raft/README.md), and [from etcd as it is today](../../docs/internals/divergence.md).",
     '',
     'Every statement has a test that bears its id in the title:',
     '',

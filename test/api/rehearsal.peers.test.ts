@@ -9,7 +9,6 @@ import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { parseAllDocuments, stringify } from 'yaml';
 import { tool } from '../../hack/kubernetes/index.ts';
-import { pageOf } from '../e2e/pages.ts';
 import { newFolder } from '../setup/folder.ts';
 
 const read = (file: string) => readFileSync(join(import.meta.dirname, '../..', file), 'utf8');
@@ -25,10 +24,7 @@ test.each([{}, { heartbeat: { secretName: 'heartbeat' } }])(
     const folder = newFolder();
     const production = [cluster, store, offsite, withSpec(policy, more), compaction];
     writeFileSync(`${folder}/production.yaml`, production.map((one) => stringify(one)).join('---\n'));
-    writeFileSync(
-      `${folder}/kustomization.yaml`,
-      /```yaml\n(.*?)```/s.exec(pageOf('docs/recover/rebuild.md#prepare-for-a-rebuild'))![1]!,
-    );
+    writeFileSync(`${folder}/kustomization.yaml`, read('examples/rehearsal/kustomization.yaml'));
     expect(parse(execFileSync(await tool('kubectl'), ['kustomize', folder], { encoding: 'utf8' }))).toEqual([
       { ...cluster, metadata: { name: 'demo', annotations: { 'raftsman.dev/skip-snapshots': 'true' } } },
       compaction,

@@ -2,7 +2,7 @@
  * Compares the commands, manifests and links in the README and the pages under docs/ with the product: targets of make,
  * flags of raftsman, kinds and fields of the CRDs, values of the chart, and files. No command is run.
  */
-import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { existsSync, globSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
 import { Compile } from 'typebox/schema';
@@ -105,12 +105,8 @@ const pages = [
   'README.md',
   'CONTRIBUTING.md',
   'test/README.md',
-  'hack/kubernetes/README.md',
-  'hack/bench/README.md',
-  'hack/release/README.md',
-  'src/archives/state/README.md',
-  'src/engines/products/README.md',
-  'src/archives/changes/README.md',
+  'test/stress/README.md',
+  ...globSync(['hack/*/README.md', 'src/**/README.md'], { cwd: root }),
   'CHANGELOG.md',
   'SECURITY.md',
   'examples/README.md',

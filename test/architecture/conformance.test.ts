@@ -1,7 +1,16 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
-import { evidence, ids, idsIn, isKnown, placesOf, proofs, report } from '../../hack/generate/conformance.ts';
+import {
+  divergencePages,
+  evidence,
+  ids,
+  idsIn,
+  isKnown,
+  placesOf,
+  proofs,
+  report,
+} from '../../hack/generate/conformance.ts';
 import { isWhole, type Run, unproven } from './coverage.ts';
 
 const root = resolve(import.meta.dirname, '../..');
@@ -28,7 +37,7 @@ describe('every statement and the tests', () => {
   });
 
   test('the documents name none that does not exist', () => {
-    const texts = [readFileSync(join(root, 'docs/internals/divergence.md'), 'utf8'), report()];
+    const texts = [...divergencePages.map((page) => readFileSync(join(root, page), 'utf8')), report()];
     expect(texts.flatMap(idsIn).filter((id) => !isKnown(id))).toEqual([]);
   });
 

@@ -41,10 +41,18 @@ test('the README has at most 900 words', () => {
   expect(readFileSync(join(root, 'README.md'), 'utf8').split(/\s+/).length).toBeLessThanOrEqual(900);
 });
 
-test('the manual for users stays short', () => {
-  const written = globSync('docs/**/*.md', { cwd: root, exclude: ['docs/internals/**'] })
+/** Generated pages do not count. */
+const readWritten = (pattern: string, exclude: string[] = []): string[] =>
+  globSync(pattern, { cwd: root, exclude })
     .map((file) => readFileSync(join(root, file), 'utf8'))
     .filter((page) => !page.startsWith('<!-- Generated'));
+
+test('the manual for users stays short', () => {
+  const written = readWritten('docs/**/*.md', ['docs/internals/**']);
   expect(written.length).toBeLessThanOrEqual(50);
-  expect(written.join('\n').split(/\s+/).length).toBeLessThanOrEqual(41_500);
+  expect(written.join('\n').split(/\s+/).length).toBeLessThanOrEqual(40_000);
+});
+
+test('so do the internals', () => {
+  expect(readWritten('docs/internals/**/*.md').join('\n').split(/\s+/).length).toBeLessThanOrEqual(18_000);
 });

@@ -257,8 +257,8 @@ export const statements = {
 export type StatementId = keyof typeof statements;
 
 /**
- * Deliberate differences from a statement's source. docs/internals/divergence.md has those from the thesis and from
- * today's etcd.
+ * Deliberate differences from a statement's source. src/member/raft/README.md has those from the thesis, and
+ * docs/internals/divergence.md those from today's etcd.
  */
 export const differences: Partial<Record<StatementId, string>> = {
   'HR-01':

@@ -48,7 +48,8 @@ test('image, chart, manual and changelog name the version of package.json', () =
       new Set([version]),
     );
   expect(found('docs/run/gitops.md', /^ +version: (\d+\.\d+\.\d+)$/gm)).toEqual([version]);
-  expect(found('docs/run/gitops.md', /^ +(?:tag|targetRevision): (.*)$/gm)).toEqual([version, version]);
+  expect(found('examples/gitops/flux-operator.yaml', /^ +tag: (.*)$/gm)).toEqual([version]);
+  expect(found('examples/gitops/argocd-operator.yaml', /^ +targetRevision: (.*)$/gm)).toEqual([version]);
   expect(found('CHANGELOG.md', /^## (.*)$/gm)[0]).toBe(version);
 });
 

@@ -22,9 +22,8 @@ const healthOf = { Current: 'Healthy', InProgress: 'Progressing', Failed: 'Degra
 
 /** The script from the docs that users put into `argocd-cm`. */
 function scriptInDocs(): string {
-  const page = readFileSync(resolve(import.meta.dirname, '../../docs/run/gitops.md'), 'utf8');
-  const [, block = ''] = /```yaml\n(apiVersion: v1\nkind: ConfigMap\n[\s\S]*?)```/.exec(page) ?? [];
-  const { data } = parse(block) as { data: { 'resource.customizations': string } };
+  const manifest = readFileSync(resolve(import.meta.dirname, '../../examples/gitops/argocd-cm.yaml'), 'utf8');
+  const { data } = parse(manifest) as { data: { 'resource.customizations': string } };
   const checks = parse(data['resource.customizations']) as Record<string, { 'health.lua': string }>;
   return checks['raftsman.dev/*']!['health.lua'];
 }

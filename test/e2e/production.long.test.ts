@@ -214,9 +214,7 @@ test('a rehearsal beside the running cluster has its data, and its end leaves pr
   // As for a user, the current context is production's.
   const reader = await newReader(production, secondBucket);
   addContext(reader.kubeconfig, 'rehearsal', kubeconfig());
-  const page = pageOf('docs/recover/rebuild.md#prepare-for-a-rebuild');
-  writeFileSync(join(reader.folder, 'kustomization.yaml'), /^```yaml\n(.*?)^```/ms.exec(page)![1]!);
-  await reader.type('cp examples/production.yaml .');
+  await reader.type('cp examples/production.yaml examples/rehearsal/kustomization.yaml .');
   const saved = parseAllDocuments(savedSecrets).find((one) => one.getIn(['metadata', 'name']) === 'archive-keys');
   writeFileSync(join(reader.folder, 'archive-keys.yaml'), `${saved}`);
   const keys = recipe('create-rehearsal-keys');

@@ -8,7 +8,7 @@ import { anywhere } from './namespace.ts';
 import { commandsOf, pageOf, type Reader, recipe } from './pages.ts';
 import { onCluster } from './target.ts';
 
-const [page = ''] = pageOf('docs/start/tutorial.md').split('\n## The demo\n');
+const page = pageOf('docs/start/tutorial.md');
 
 export async function followTutorial(reader: Reader): Promise<void> {
   const kubectl = anywhere().in('tutorial');

@@ -151,7 +151,7 @@ export function isInTouchWithLeader(core: Core): boolean {
 
 /**
  * The terms were compared before, so a real vote's term is not above ours any more. Learners vote as well (RS-15,
- * docs/internals/divergence.md).
+ * README.md).
  */
 export function answerVote(core: Core, message: Vote): void {
   const { from: to, preVote } = message;

@@ -1,7 +1,7 @@
 /**
  * Takes members of etcd across a change of CA that another issuer has made in one step. They show a new certificate at
  * once, but trust a new CA only after a restart. So the operator keeps a copy of their certificates. During the change,
- * restarted members mount that copy, with both CAs. docs/internals/steps.md has the steps.
+ * restarted members mount that copy, with both CAs. README.md has the steps.
  */
 import { carriedTrust, type Role } from '../resources/tls/certificates.ts';
 import { SPREAD_MS } from './authority.ts';

@@ -136,8 +136,8 @@ describe('a cluster', () => {
 describe("the manual's Kustomization for Flux", () => {
   test('waits for nothing that a failing store holds back', () =>
     server.on('flux', async (ground) => {
-      const [, manifest] = /^```yaml\n(apiVersion: kustomize\.toolkit.*?)^```/ms.exec(pageOf('docs/run/gitops.md'))!;
-      const { wait, healthChecks } = parse(manifest!).spec as { wait?: boolean; healthChecks: { kind: string }[] };
+      const manifest = pageOf('examples/gitops/flux-clusters.yaml');
+      const { wait, healthChecks } = parse(manifest).spec as { wait?: boolean; healthChecks: { kind: string }[] };
       await ground.create(kinds.cluster, 'demo', { ...small, replicas: 1 });
       await ground.condition(kinds.cluster, 'demo', 'Ready', { status: 'True' });
       await ground.create(kinds.store, 'demo', { volume: { claimName: 'deleted' } });

@@ -12,9 +12,9 @@ import { until } from '../../setup/until.ts';
 import { createSettledPolicy, type Ground, kinds, type Plane, plane, small, volumeStore } from '../resources/plane.ts';
 
 const rules = parse(pageOf('charts/raftsman/files/monitoring/alerts.yaml'));
-const [ofService, { kubernetes_sd_configs: discovery, ...ofPods }] = [
-  ...pageOf('docs/run/monitoring.md').matchAll(/^# prometheus\.yml\n(.*?)^```/gms),
-].map(([, text]) => parse(text!).scrape_configs[0]);
+const [ofService, { kubernetes_sd_configs: discovery, ...ofPods }] = ['service', 'pods'].map(
+  (name) => parse(pageOf(`examples/prometheus/${name}.yml`)).scrape_configs[0],
+);
 
 /** The labels that discovery gives the chart's pod. Debian's Prometheus cannot ask Kubernetes itself. */
 const discovered = {
