@@ -33,8 +33,8 @@ interface Rule extends SecretsRule {
 
 const readBytes = (file: string): Buffer => readSavedFile(file, (problem) => invalid(file, problem));
 
-export const readEncryptionConfig = async (file: string): Promise<Decryption> =>
-  parseEncryptionConfig(readBytes(file), file);
+export const readEncryptionConfig = (file: string | undefined): Decryption | undefined =>
+  file === undefined ? undefined : parseEncryptionConfig(readBytes(file), file);
 
 /** Takes YAML or JSON, several documents, and the Secret in which a hosted control plane keeps the file. */
 export const parseEncryptionConfig = (bytes: Buffer, file: string): Decryption => joinKeys(parseRules(bytes, file));

@@ -1,19 +1,22 @@
 /** Only for commands that connect to members, so that the others do not load the code for that. */
 
+import type { DatedHistory } from '../../archives/moments/open-moment.ts';
 import { EngineError } from '../../base/engine-error.ts';
 import type { Endpoint, Engine } from '../../engines/engine.ts';
-import { type MemberState, openMemberState } from '../../engines/member-state.ts';
+import { openMemberState } from '../../engines/member-state.ts';
 import { openEngine } from '../../engines/register.ts';
 import { readMemberEndpoints } from './member-access.ts';
 import type { MembersNamed } from './source-flags.ts';
 import type { Terminal } from './terminal.ts';
 
-export const fetchMemberState = (
+export async function fetchHistory(
   named: MembersNamed,
   env: Terminal['env'],
   signal: AbortSignal,
-): Promise<MemberState> =>
-  askMembers(named, env, (engine, endpoints) => openMemberState(engine, endpoints, { signal }));
+): Promise<DatedHistory> {
+  const state = await askMembers(named, env, (engine, endpoints) => openMemberState(engine, endpoints, { signal }));
+  return { ...state, times: [state.reached] };
+}
 
 export async function askMembers<T>(
   named: MembersNamed,

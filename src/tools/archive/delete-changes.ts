@@ -4,8 +4,8 @@ import { listChanges, type StoredChanges } from '../../archives/changes/list-cha
 import { ArchiveError } from '../../archives/format/types.ts';
 import { type ClusterPast, findHistoryOf, readPast } from '../../archives/moments/cluster-past.ts';
 import { type Candidate, idOfFolder } from '../../archives/moments/histories.ts';
-import { openMoment } from '../../archives/moments/open-moment.ts';
-import { type ClusterArchives, tryPlans } from '../../archives/moments/try-plans.ts';
+import { openAmongArchives } from '../../archives/moments/open-archives.ts';
+import type { ClusterArchives } from '../../archives/moments/try-plans.ts';
 import { isColdError } from '../../archives/stores/store.ts';
 import { formatSize } from '../../operator/resources/words/units.ts';
 import type { DeleteChangesCommand } from './archive-flags.ts';
@@ -65,10 +65,9 @@ async function verifyLast(
   const [newest] = past.histories;
   if (newest?.origin?.from && newest.snapshots.length === 0) return 'no snapshot was taken since the last restore';
   try {
-    const { found: key } = await tryPlans({ ...archives, clusterId }, { kind: 'last' }, async (plan, moment) => {
-      await (await openMoment(archives.store, plan, moment, archives)).close();
-      return plan.objects[0];
-    });
+    const { plan, close } = await openAmongArchives({ ...archives, clusterId }, { kind: 'last' });
+    await close();
+    const [key] = plan.objects;
     const history = findHistoryOf(past, key);
     return history?.id === clusterId
       ? history.snapshots.find((snapshot) => snapshot.key === key)!

@@ -1,11 +1,11 @@
 /** The flags of the verbs that read a history: `log`, `get`, `diff`, `usage`, `put-back` and `export`. */
+
+import type { Bound, Span } from '../../archives/moments/sample-snapshots.ts';
 import { type FlagValues, formatChoice, parseOutput, UsageError } from './flag-table.ts';
 import { type HistorySource, type MembersNamed, parseMembers, parseSource } from './source-flags.ts';
 import { machineZone } from './time-zones.ts';
 import { parseTime } from './typed-time.ts';
 
-/** A revision, or a time in milliseconds. */
-export type Bound = { readonly revision: number } | { readonly time: number };
 /** A moment. Undefined: the newest revision of the source. */
 export type When = Bound | 'last' | 'before-deletion' | undefined;
 
@@ -15,13 +15,15 @@ export interface HistoryCommand {
   readonly keys: string | undefined;
 }
 
-export interface LogCommand extends SelectingCommand {
-  readonly verb: 'log';
+/** Which changes `log` and the plugin's `changes` list, and how. */
+export interface WantedChanges extends Span {
   /** Set by `--diff`. */
   readonly diff: { readonly withStatus: boolean } | undefined;
-  readonly since: Bound | undefined;
-  readonly until: Bound | undefined;
   readonly what: readonly string[];
+}
+
+export interface LogCommand extends SelectingCommand, WantedChanges {
+  readonly verb: 'log';
   readonly json: boolean;
 }
 
@@ -133,19 +135,23 @@ export function parseWholeMoment(
 }
 
 export function parseLog(values: FlagValues, words: readonly string[], now: number): LogCommand {
-  const { what = 'put,delete', output } = values;
-  const kinds = what.split(',');
-  if (kinds.some((kind) => kind !== 'put' && kind !== 'delete'))
-    throw new UsageError(`--what is "${what}": use put, delete or put,delete`);
-  const selecting = parseSelecting('log', values, words);
-  const bounds = { since: parseBound('since', values, now), until: parseBound('until', values, now) };
-  const json = parseOutput(output, ['json']) === 'json';
-  return { verb: 'log', ...selecting, ...bounds, what: kinds, diff: parseDiffFlags(values), json };
+  const wanted = parseWanted(values, (flag) => parseBound(flag, values, now));
+  const json = parseOutput(values.output, ['json']) === 'json';
+  return { verb: 'log', ...parseSelecting('log', values, words), ...wanted, json };
 }
 
-/** `--with-status` makes sense only for a diff, so it implies one. */
-export const parseDiffFlags = (values: Pick<FlagValues, 'diff' | 'with-status'>): LogCommand['diff'] =>
-  values.diff || values['with-status'] ? { withStatus: values['with-status'] === true } : undefined;
+/** `readBound`: the plugin takes the words that its `restore` takes. */
+export function parseWanted(
+  { what = 'put,delete', diff, 'with-status': withStatus = false }: Pick<FlagValues, 'what' | 'diff' | 'with-status'>,
+  readBound: (flag: keyof Span) => Bound | undefined,
+): WantedChanges {
+  const kinds = what.toLowerCase().split(',');
+  if (kinds.some((kind) => kind !== 'put' && kind !== 'delete'))
+    throw new UsageError(`--what is "${what}": use put, delete or put,delete`);
+  const bounds = { since: readBound('since'), until: readBound('until') };
+  // --with-status makes sense only for a diff, so it implies one.
+  return { ...bounds, what: kinds, diff: diff || withStatus ? { withStatus } : undefined };
+}
 
 export const parseGet = (values: FlagValues, words: readonly string[], now: number): GetCommand => ({
   verb: 'get',
@@ -215,11 +221,11 @@ function parseSelecting(verb: string, values: FlagValues, typed: readonly string
 }
 
 export function parseSelection(
-  values: Pick<FlagValues, 'prefix' | 'in' | 'etcd-prefix'>,
+  values: Pick<FlagValues, 'prefix' | 'etcd-prefix'> & { readonly in?: string | readonly string[] },
   words: readonly string[],
 ): TypedSelection {
   const { prefix, 'etcd-prefix': etcdPrefix } = values;
-  const namespaces = (values.in ?? []).flatMap((list) => list.split(','));
+  const namespaces = [values.in ?? []].flat().flatMap((list) => list.split(','));
   // An unset variable of a shell must not select everything.
   if (namespaces.includes('')) throw new UsageError('--in is empty: name a namespace');
   if (words.includes('')) throw new UsageError('an argument is empty: name a KEY or KIND/NAME');

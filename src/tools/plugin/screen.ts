@@ -107,7 +107,10 @@ export class Screen {
     process.stderr.write([...lines, ...commands.map((line) => `  ${this.formatCommand(line)}`), ''].join('\n'));
   }
 
-  /** The same for commands that are meant for another Kubernetes than that of `--context`. */
+  /** For a remark of the code that the plugin shares with `raftsman archive`. */
+  readonly note = (text: string): void => this.tell(`Note: ${text}.`);
+
+  /** The same as `tell`, for commands that are meant for another Kubernetes than that of `--context`. */
   tellForElsewhere(text: string, ...commands: readonly string[]): void {
     this.tell(text);
     for (const command of commands) process.stderr.write(`  ${plain(command)}\n`);

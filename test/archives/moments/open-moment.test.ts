@@ -3,8 +3,9 @@ import { tmpdir } from 'node:os';
 import { beforeAll, expect, test } from '@jest/globals';
 import type { Moment } from '../../../src/archives/format/moment.ts';
 import { findDeletions } from '../../../src/archives/moments/key-deletions.ts';
-import { type MomentOptions, openMoment } from '../../../src/archives/moments/open-moment.ts';
-import { tryPlans } from '../../../src/archives/moments/try-plans.ts';
+import { openAmongArchives } from '../../../src/archives/moments/open-archives.ts';
+import type { MomentOptions } from '../../../src/archives/moments/open-moment.ts';
+import type { Bound } from '../../../src/archives/moments/sample-snapshots.ts';
 import { readKeysAt } from '../../../src/archives/state/records-at.ts';
 import { ArchivedCluster, Bucket } from '../changes/archived-cluster.ts';
 import { atMinute, atRevision, last } from './find.ts';
@@ -26,11 +27,8 @@ beforeAll(async () => {
   await rewrite(100).archive();
 });
 
-async function open(moment: Moment, also?: MomentOptions['also']) {
-  const { store } = bucket;
-  const { found } = await tryPlans({ store, prefix: 'prod/demo/', signal }, moment, (plan, wanted) =>
-    openMoment(store, plan, wanted, { signal, also }),
-  );
+async function open(moment: Moment, also?: MomentOptions['also'], until?: Bound) {
+  const found = await openAmongArchives({ store: bucket.store, prefix: 'prod/demo/', signal, also }, moment, until);
   const { history, file, close } = found;
   const expectKeys = async (revision: number) =>
     expect(await history.fingerprint(revision, { folder: tmpdir() })).toEqual({
@@ -69,4 +67,29 @@ test('an undelete still sees earlier deletions, and the values before them', asy
 test('the undelete of a period sees every revision of that period', async () => {
   await using opened = await open(beforeDeletion, 'laterChanges');
   for (const revision of [107, 108, 150, 210]) await opened.expectKeys(revision);
+});
+
+test.each([beforeDeletion, atRevision(107)])('a history with the earlier changes ends at %j', async (moment) => {
+  await using opened = await open(moment, 'earlierChanges');
+  expect(opened.history.newest).toBe(107);
+  for (const revision of [6, 50, 107]) await opened.expectKeys(revision);
+});
+
+test.each(['laterChanges', 'allChanges'] as const)('%s go on to the end of a period', async (also) => {
+  await using opened = await open(atRevision(107), also, { revision: 150 });
+  expect(opened).toMatchObject({ revision: 107, history: { newest: 150 } });
+  for (const revision of [107, 108, 150]) await opened.expectKeys(revision);
+});
+
+test('a damaged object after the moment leaves the period at that moment, and a note names it', async () => {
+  const own = new Bucket();
+  const damaged = new ArchivedCluster(own);
+  await damaged.write('a=1').skip().snapshot();
+  await damaged.write('a=2').archive();
+  const key = await damaged.write('a=3').archive();
+  await own.damage(key);
+  const archives = { store: own.store, prefix: 'prod/demo/', signal, also: 'laterChanges' } as const;
+  const { history, notes, close } = await openAmongArchives(archives, atRevision(3), { revision: 4 });
+  await close();
+  expect([history.newest, notes]).toEqual([3, [expect.stringContaining(key)]]);
 });

@@ -3,6 +3,7 @@
  * `changes`.
  */
 
+import type { Decryption } from '../../../archives/kubernetes/decryption.ts';
 import type { FoundKubernetes } from '../../../archives/kubernetes/find-object.ts';
 import {
   findEtcdPrefixes,
@@ -12,35 +13,36 @@ import {
   parseObjectKey,
 } from '../../../archives/kubernetes/object-keys.ts';
 import { type Deletion, describeUnreadable, KeyDeletions } from '../../../archives/moments/key-deletions.ts';
+import type { Bound, Span } from '../../../archives/moments/sample-snapshots.ts';
 import { type DigestedRecord, runYielding } from '../../../archives/state/digest/digest-file.ts';
 import type { ChangeHistory, OnChange } from '../../../archives/state/state-history.ts';
 import { reachedAt } from '../../../base/revision-times.ts';
+import type { KeySelection } from '../../put-back/selection.ts';
 import { type ChangedObject, type ChangeLayout, keyText, type ListedChange } from '../change-lines.ts';
-import type { Bound, LogCommand } from '../history-flags.ts';
-import type { ChangeDiffs } from './change-diffs.ts';
+import type { WantedChanges } from '../history-flags.ts';
+import { expectKnownObjects } from './absent.ts';
+import { ChangeDiffs } from './change-diffs.ts';
 import { makeRenewalLookup, makeTimeLookup } from './change-times.ts';
 import { type HelmRelease, isRecordKey, parseRecord } from './helm-release.ts';
 import type { Dating } from './lease-times.ts';
 import { describeNoise, findNoise } from './namespace-noise.ts';
-import { type KeysToUndo, RevisionKeys } from './revision-keys.ts';
+import { RevisionKeys } from './revision-keys.ts';
 import type { Selected } from './selection.ts';
-
-export interface WantedChanges extends Pick<LogCommand, 'since' | 'until' | 'what'> {
-  readonly prefix: string;
-}
+import type { ShownChange } from './undo-patch.ts';
 
 export interface Listing extends Dating {
   readonly history: ChangeHistory;
   readonly selected: Selected;
-  /** For `--diff`. */
-  readonly diffs?: ChangeDiffs | undefined;
-  /** Set for people. A namespace's list then leaves out what its controllers write all the time, and tells how much. */
-  readonly tellHidden?: ((text: string) => void) | undefined;
+  /** Only for the messages: the history has the decrypted values. */
+  readonly decryption: Decryption | undefined;
+  /** A namespace's list then leaves out what its controllers write all the time, and tells how much. */
+  readonly isForPeople: boolean;
   /** Later revisions are listed without a time. */
   readonly lastDated?: number | undefined;
   /** `longestKey`: in bytes, of the changes that are listed. `findObject` tells which object of Kubernetes a key is. */
   chooseLayout(longestKey: number, findObject: (key: Buffer) => ChangedObject | undefined): ChangeLayout;
   write(text: string): void;
+  note(text: string): void;
   readonly signal: AbortSignal;
 }
 
@@ -54,13 +56,15 @@ export interface UndoAdvice {
   /** What the last change did to its key. An object counts as deleted from its first `Terminating` value on. */
   readonly what: 'created' | 'changed' | 'deleted';
   /** All listed keys of that revision, if a command can name them. */
-  readonly keys: KeysToUndo | undefined;
+  readonly keys: KeySelection | undefined;
   /** If the key is that of an object of Kubernetes. */
   readonly object: ChangedObject | undefined;
   /** Set if the user has selected objects. */
   readonly kubernetes: FoundKubernetes | undefined;
   /** The last write of one of Helm's records, in a list of objects or of that record. */
   readonly lastRecord: (HelmRelease & { readonly at: number }) | undefined;
+  /** What the last change that was shown did to its object. Absent without `--diff`. */
+  readonly change: ShownChange | undefined;
   /** Of the last change. */
   readonly lastRevision: number;
   /** Where the last deletion of that key before the change began. */
@@ -76,12 +80,25 @@ export interface UndoAdvice {
 /** How many characters are written at once. */
 const blockLength = 64 * 1024;
 
-/** Resolves to undefined if there is no such change. */
-export async function listChanges(wanted: WantedChanges, listing: Listing): Promise<UndoAdvice | undefined> {
-  const { history, times, renewals, lastDated, diffs, write, signal } = listing;
+/** `way`: undefined if no change was listed. `quiet`: the number of writes that `--diff` has only counted. */
+export async function listChanges(wanted: WantedChanges, listing: Listing) {
+  const { history, selected, decryption, note, signal } = listing;
+  const diffs = wanted.diff && new ChangeDiffs({ ...wanted.diff, decryption, note });
+  const way = await writeList(wanted, listing, diffs);
+  const quiet = diffs?.quiet ?? 0;
+  if (way === undefined && quiet === 0) await expectKnownObjects(history, selected, note, signal);
+  return { way, quiet };
+}
+
+async function writeList(
+  wanted: WantedChanges,
+  listing: Listing,
+  diffs: ChangeDiffs | undefined,
+): Promise<UndoAdvice | undefined> {
+  const { history, times, renewals, lastDated, selected, write, signal } = listing;
   const span = spanOf(wanted, history, listing);
-  const noise = listing.tellHidden && findNoise(listing.selected);
-  const isSelected = (key: string) => listing.selected.isWanted(key) && !noise?.(key);
+  const noise = listing.isForPeople ? findNoise(selected) : undefined;
+  const isSelected = (key: string) => selected.isWanted(key) && !noise?.(key);
   let hidden = 0;
   const isInSpan = (revision: number) => span.from <= revision && revision <= span.to;
   const isOfKind = (isDeletion: boolean) => wanted.what.includes(isDeletion ? 'delete' : 'put');
@@ -95,7 +112,7 @@ export async function listChanges(wanted: WantedChanges, listing: Listing): Prom
   await read((buffer, record, revision, isDeletion) => {
     const key = buffer.toString('latin1', record.keyAt, record.keyEnd);
     if (isLandmarkKey(key)) landmarks.add(key);
-    if (!isInSpan(revision) || !listing.selected.isWanted(key)) return;
+    if (!isInSpan(revision) || !selected.isWanted(key)) return;
     if (noise?.(key)) {
       if (isOfKind(isDeletion)) hidden++;
       return;
@@ -130,7 +147,7 @@ export async function listChanges(wanted: WantedChanges, listing: Listing): Prom
     together.note(change);
   });
   const last = output.end();
-  if (hidden > 0) listing.tellHidden?.(describeNoise(hidden));
+  if (hidden > 0) listing.note(describeNoise(hidden));
   if (last === undefined) return undefined;
   const key = Buffer.from(last.key, 'latin1');
   // The last change in the span may be one that is only counted, or one of Helm's records.
@@ -142,17 +159,18 @@ export async function listChanges(wanted: WantedChanges, listing: Listing): Prom
   const deletion = deletions.all.find(({ began, ended = revision }) => began <= revision && revision <= ended);
   const earlier = deletions.all.findLast(({ ended = revision }) => ended < revision);
   const what = deletion ? 'deleted' : version === 1 ? 'created' : 'changed';
-  const kubernetes = listing.selected.of === 'objects' ? listing.selected.kubernetes : undefined;
-  const written = kubernetes || isRecordKey(last.key) ? output.lastRecord : undefined;
+  const kubernetes = selected.of === 'objects' ? selected.kubernetes : undefined;
+  const written = kubernetes || last.isRecord ? output.lastRecord : undefined;
   const record = written && findObject(Buffer.from(written.key, 'latin1'));
   const release = record && parseRecord(record);
   return {
     ...adviseWayBack(history, keyText(key), revision, deletion),
     what,
-    keys: together.select(wanted.prefix),
+    keys: together.select(selected.of === 'keys' ? selected.prefix : ''),
     object: findObject(key),
     kubernetes,
     lastRecord: release && { ...release, at: written.revision },
+    change: diffs?.last,
     lastRevision: revision,
     deletedAt: earlier?.began,
     isLastDeletion: earlier === deletions.all.at(-1),
@@ -176,8 +194,8 @@ const describeRecord = (
   time: undefined,
 });
 
-/** `key`: bytes as latin1. */
-type LastChange = Pick<ListedChange, 'revision' | 'version'> & { readonly key: string };
+/** `key`: bytes as latin1. `isRecord`: of Helm. */
+type LastChange = Pick<ListedChange, 'revision' | 'version'> & { readonly key: string; readonly isRecord: boolean };
 
 class ListWriter {
   readonly #layout: ChangeLayout;
@@ -200,9 +218,9 @@ class ListWriter {
     this.counts.hasOnlyDeletions &&= change.what === 'delete';
     const { head, between = '' } = this.#layout;
     this.#block += (this.#last === undefined ? head : between) + this.#layout.line(change);
-    const last = { key, revision: change.revision, version: change.version };
-    if (isRecordKey(key) && change.what === 'put') this.lastRecord = last;
-    if (!isRecordKey(key) || this.#last === undefined || isRecordKey(this.#last.key)) this.#last = last;
+    const last = { key, isRecord: isRecordKey(key), revision: change.revision, version: change.version };
+    if (last.isRecord && change.what === 'put') this.lastRecord = last;
+    if (!last.isRecord || this.#last?.isRecord !== false) this.#last = last;
     if (this.#block.length < blockLength) return;
     this.#write(this.#block);
     this.#block = '';
@@ -255,7 +273,7 @@ function adviseWayBack(
   return { caveat, words: 'To restore what was there before the last change:', revision: last - 1 };
 }
 
-interface Span {
+interface ListedSpan {
   readonly from: number;
   readonly to: number;
   /** Begins later than asked for: what was before is compacted. */
@@ -264,10 +282,10 @@ interface Span {
 
 /** A time that lies between two known ones takes the changes between these as well. */
 export function spanOf(
-  { since, until }: WantedChanges,
+  { since, until }: Span,
   { oldest, newest }: ChangeHistory,
   { times, renewals = times }: Dating,
-): Span {
+): ListedSpan {
   const first = (bound: Bound) =>
     'revision' in bound ? bound.revision : (reachedAt(times, bound.time)?.revision ?? 0) + 1;
   const last = (bound: Bound) =>

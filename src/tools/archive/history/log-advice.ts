@@ -12,7 +12,7 @@ import { formatCommand, formatMembers, toFlags, toSourceWords } from './typed-co
 export async function adviseUndo(
   command: LogCommand,
   key: string | undefined,
-  undoing: Pick<Undoing, 'history' | 'way' | 'change' | 'signal'>,
+  undoing: Pick<Undoing, 'history' | 'way' | 'signal'>,
 ): Promise<string[]> {
   const { way } = undoing;
   const format = (verb: string, objects: readonly ChangedObject[], flags: readonly string[]) =>

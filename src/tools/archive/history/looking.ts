@@ -10,7 +10,7 @@ import { firstSeen } from '../../../base/revision-times.ts';
 import type { SelectingCommand, TypedSelection, When } from '../history-flags.ts';
 import { noteTo } from '../target.ts';
 import type { Terminal } from '../terminal.ts';
-import { type HistoryAtMoment, type OpenedSource, type SourceAccess, withSource } from './open-source.ts';
+import { type HistoryAtMoment, type OpenedSource, type Reading, withSource } from './open-source.ts';
 import { HistorySelection, type Selected } from './selection.ts';
 
 type Decode = (stored: Pick<StoredKey, 'key' | 'value'> & { readonly modRevision?: number }) => StoredObject;
@@ -41,42 +41,33 @@ export interface Looking {
 }
 
 export async function withLooking<T>(
-  command: SelectingCommand & Pick<SourceAccess, 'onlyKeys' | 'isQuestion'>,
+  command: SelectingCommand & Omit<Reading, 'decryption'>,
   io: Terminal,
   signal: AbortSignal,
   work: (looking: Looking) => Promise<T>,
 ): Promise<T> {
-  const { encryptionConfig: file, selection, source } = command;
-  const decryption = file === undefined ? undefined : await readEncryptionConfig(file);
-  return withSource({ ...command, decryption }, io, signal, (opened) =>
-    work(lookInto(opened, { selection, decryption, isStore: source.kind === 'cluster' }, io, signal)),
-  );
+  const decryption = readEncryptionConfig(command.encryptionConfig);
+  return withSource({ ...command, decryption }, io, signal, (opened) => work(lookInto(opened, command.selection)));
 }
 
-interface Question extends Pick<SourceAccess, 'decryption'> {
-  readonly selection: TypedSelection;
-  /** The source is a cluster's archives, of which the user has named none. */
-  readonly isStore: boolean;
-}
-
-export function lookInto(source: OpenedSource, question: Question, io: Terminal, signal: AbortSignal): Looking {
-  const { decryption, isStore } = question;
+export function lookInto(opened: OpenedSource, typed: TypedSelection): Looking {
+  const { io, signal } = opened;
+  const { decryption } = opened.reading;
   const decode: Decode = ({ key, value, modRevision }) => decodeObject(value, { key, modRevision, decryption });
-  const selection = new HistorySelection(question.selection, signal);
+  const selection = new HistorySelection(typed, signal);
   const note = noteTo(io);
   const open = async (when: When, until?: Span['until']) => {
-    const found = await source.at(when, selection.findKey);
-    const past = until ? await source.withLaterChanges(found, until) : found;
+    const past = await opened.at(when, { findKey: selection.findKey, until });
     const isFound = typeof when === 'string' || (when !== undefined && 'time' in when);
-    if (isFound || isStore) note(`reading ${describePast(past)}`);
+    if (isFound || opened.source.kind === 'cluster') note(`reading ${describePast(past)}`);
     return { past, selected: await selection.in(past.decrypted) };
   };
   return { io, signal, open, decode, note };
 }
 
-export function describePast({ revision, times, foundBy = times, key, baseKey }: HistoryAtMoment): string {
+export function describePast({ revision, times, foundBy = times, plan }: HistoryAtMoment): string {
   const reached = firstSeen(foundBy, revision);
   const time = reached && timestamp(new Date(reached.time));
-  const origin = baseKey ? `${baseKey} and the changes behind it` : key;
+  const origin = plan?.changes ? `${plan.objects[0]} and the changes behind it` : plan?.objects[0];
   return `revision ${revision}${time ? `, which was reached by ${time}` : ''}${origin ? `, from ${origin}` : ''}`;
 }

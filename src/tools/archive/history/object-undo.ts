@@ -12,7 +12,7 @@ import { listAppliers } from './change-author.ts';
 import type { UndoAdvice } from './list-changes.ts';
 import { formatText } from './shown-value.ts';
 import { toFlags } from './typed-command.ts';
-import { formatUndoPatch, type ObjectChange, type ShownChange } from './undo-patch.ts';
+import { formatUndoPatch, type ObjectChange } from './undo-patch.ts';
 
 export interface UndoStep {
   readonly words: string;
@@ -22,8 +22,6 @@ export interface UndoStep {
 export interface Undoing {
   readonly history: ChangeHistory;
   readonly way: UndoAdvice;
-  /** Absent without `--diff`. */
-  readonly change: ShownChange | undefined;
   /** The command that prints an object from this history, with these flags. */
   formatGet(object: ChangedObject, flags: readonly string[]): string;
   /** The command that brings back these objects of one namespace, which were deleted within these revisions. */
@@ -39,8 +37,8 @@ export interface Undoing {
  * shown.
  */
 export async function planObjectUndo(undoing: Undoing): Promise<UndoStep | undefined> {
-  const { way, change, where = '' } = undoing;
-  const { object, what, lastRevision: at, deletedAt } = way;
+  const { way, where = '' } = undoing;
+  const { object, what, change, lastRevision: at, deletedAt } = way;
   if (object === undefined || way.keyCount > 1 || what === 'deleted') return undefined;
   if (what === 'created') return deletedAt === undefined ? undefined : planAfterDeletion(undoing, object, deletedAt);
   if (change === undefined) return undefined;

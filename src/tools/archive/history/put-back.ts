@@ -16,7 +16,7 @@ import type { PutBackCommand } from '../history-flags.ts';
 import type { Terminal } from '../terminal.ts';
 import { type Looking, type View, withLooking } from './looking.ts';
 import type { Selected } from './selection.ts';
-import { formatCommand, formatMembers, toFlags, toSourceWords, withoutPassword } from './typed-command.ts';
+import { findOnlyKey, formatCommand, formatMembers, toFlags, toSourceWords, withoutPassword } from './typed-command.ts';
 
 export const putBack = (command: PutBackCommand, io: Terminal, signal: AbortSignal): Promise<void> =>
   withLooking(command, io, signal, async (looking) => {
@@ -102,7 +102,7 @@ async function planAndWrite(
 function adviseKeyUndo(command: PutBackCommand, { past }: View, { base }: Planned): string[] {
   const { selection, mode, into } = command;
   const words = [
-    ...['raftsman', 'archive', 'put-back', ...toSourceWords(command, past.key), ...selection.words],
+    ...['raftsman', 'archive', 'put-back', ...toSourceWords(command, findOnlyKey(past)), ...selection.words],
     ...toFlags({ prefix: selection.prefix, at: past.revision, mode, into: formatMembers(into) }),
     ...toFlags({
       'into-tls-dir': into.isLocal ? undefined : into.tlsFolder,

@@ -37,8 +37,8 @@ export async function planUndo(undoing: Undoing): Promise<UndoStep[]> {
   return step ? [step] : [];
 }
 
-async function findLead({ history, way, change, signal }: Undoing): Promise<Lead | undefined> {
-  const { object, what, revision, lastRecord } = way;
+async function findLead({ history, way, signal }: Undoing): Promise<Lead | undefined> {
+  const { object, what, change, revision, lastRecord } = way;
   if (lastRecord) return { ...lastRecord, isCertain: true };
   if (!object || way.keyCount > 1 || revision === undefined) return undefined;
   const isNew = what === 'created';

@@ -1,5 +1,6 @@
 /** Selects all keys of one revision for a put-back: one request may have changed many. */
 import { isUtf8 } from 'node:buffer';
+import type { KeySelection } from '../../put-back/selection.ts';
 import type { ListedChange } from '../change-lines.ts';
 
 /** A RaftRestore accepts at most this many names. */
@@ -7,12 +8,6 @@ const MAX_NAMES = 64;
 /** With more, a prefix is easier to read. */
 const FEW_NAMES = 5;
 const modes = [undefined, 'Overwrite', 'Exact'] as const;
-
-export interface KeysToUndo {
-  readonly names?: readonly string[];
-  readonly prefix?: string;
-  readonly mode: (typeof modes)[number];
-}
 
 export class RevisionKeys {
   #revision = 0;
@@ -32,7 +27,7 @@ export class RevisionKeys {
   }
 
   /** `listedPrefix`: the one that the user has typed. Undefined if no command line can name these keys. */
-  select(listedPrefix: string): KeysToUndo | undefined {
+  select(listedPrefix: string): KeySelection | undefined {
     const mode = modes[this.#mode];
     // A client may have deleted a prefix key by key.
     if (mode === undefined && listedPrefix !== '') return { prefix: listedPrefix, mode };

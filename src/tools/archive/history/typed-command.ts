@@ -1,5 +1,6 @@
 /** Commands that `raftsman archive` advises, as a person types them in a shell. */
 
+import type { MomentPlan } from '../../../archives/state/open-history.ts';
 import { quoteWord } from '../../../base/quote-word.ts';
 import type { HistoryCommand } from '../history-flags.ts';
 import type { MembersNamed } from '../source-flags.ts';
@@ -19,7 +20,11 @@ export const formatMembers = ({ isLocal, endpoints }: MembersNamed): string => (
 /** A password is not repeated. */
 export const withoutPassword = ({ user }: MembersNamed): string | undefined => user?.split(':')[0];
 
-/** `key`: the archive that was read, if it is in a store and no archived changes followed it. */
+/** The archive that was read, if it is in a store and no archived changes followed it. */
+export const findOnlyKey = ({ plan }: { readonly plan?: MomentPlan }): string | undefined =>
+  plan?.changes ? undefined : plan?.objects[0];
+
+/** `key`: see `findOnlyKey`. */
 export function toSourceWords({ source, keys }: HistoryCommand, key: string | undefined): string[] {
   switch (source.kind) {
     case 'file':

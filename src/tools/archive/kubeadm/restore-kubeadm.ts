@@ -6,7 +6,7 @@ import { hostname, tmpdir } from 'node:os';
 import { openNameless, withPlace } from '../../../archives/format/file.ts';
 import { chooseRaisedRevision } from '../../../archives/format/raised-revision.ts';
 import { escapeControls } from '../change-lines.ts';
-import { openExported, writeMoment } from '../history/export.ts';
+import { listRevisions, openExported, writeMoment } from '../history/export.ts';
 import { describePast } from '../history/looking.ts';
 import { type HistoryAtMoment, type OpenedSource, withSource } from '../history/open-source.ts';
 import type { KubeadmCommand } from '../kubeadm-flags.ts';
@@ -61,7 +61,7 @@ async function rehearseOrRestore(run: NodeRun, io: Terminal): Promise<void> {
   // The store is not needed to finish a run.
   if (command.isConfirmed && (await continueEarlier(run, findDataFolder(command, pods)))) return;
   await withSource(command, io, signal, async (source) => {
-    const past = await openExported(source, command, io);
+    const past = await openExported(source, command);
     say(`the moment: ${describePast(past)}`);
     const examined = await examine(command, pods, past, signal);
     if (!command.isConfirmed) await rehearse(run, past, examined);
@@ -164,7 +164,7 @@ async function restore(run: NodeRun, source: OpenedSource, past: HistoryAtMoment
     describeMoveAway(dataFolder),
   );
   const now = Date.now();
-  const known = [...(await source.listRevisions(past)), { revision: examined.presentRevision, time: now }];
+  const known = [...(await listRevisions(source, past)), { revision: examined.presentRevision, time: now }];
   const record: RestoreRecord = {
     format: 1,
     request: command.request,

@@ -15,6 +15,6 @@ export const printUsage = (command: UsageCommand, io: Terminal, signal: AbortSig
     const usage = await measureUsage(past.history, { revision: past.revision, prefix: command.prefix, signal });
     const text = command.json
       ? escapeJson(JSON.stringify(toUsageData(usage), null, 2))
-      : formatUsage(usage, io.columns ?? 100, past.baseKey !== undefined).join('\n');
+      : formatUsage(usage, io.columns ?? 100, past.plan?.changes !== undefined).join('\n');
     io.stdout(`${text}\n`);
   });

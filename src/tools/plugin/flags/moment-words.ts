@@ -2,9 +2,9 @@
  * Reads a moment as people say it. It never guesses: a wrong guess would drop writes. It uses the zone of this machine.
  */
 
+import type { Bound } from '../../../archives/moments/sample-snapshots.ts';
 import { nearest } from '../../../base/did-you-mean.ts';
 import { counted } from '../../../operator/resources/words/units.ts';
-import type { Bound } from '../../archive/history-flags.ts';
 import { machineZone, type Zone } from '../../archive/time-zones.ts';
 import { durationIn, parseTime, timeUnits } from '../../archive/typed-time.ts';
 import { UsageError } from './flag.ts';

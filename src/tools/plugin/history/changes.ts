@@ -10,40 +10,35 @@
 import { type AnyCluster, isExternal } from '../../../api/cluster.ts';
 import { decryptHistory } from '../../../archives/kubernetes/decrypted-history.ts';
 import { readEncryptionConfig } from '../../../archives/kubernetes/encryption-config.ts';
-import { quoteWord } from '../../../base/quote-word.ts';
 import { persistentVolumeClaims } from '../../../kube/kinds.ts';
 import { pluginCommand } from '../../../operator/health/cluster-state.ts';
 import { CLUSTER } from '../../../operator/resources/labels.ts';
 import { APPLY_AGAIN, HOW_TO_FILL_IN, isKeptDisk, TO_FILL_IN } from '../../../operator/screens/deleted-cluster.ts';
 import type { ChangedObject } from '../../archive/change-lines.ts';
-import { expectKnownObjects } from '../../archive/history/absent.ts';
-import { ChangeDiffs, describeQuiet } from '../../archive/history/change-diffs.ts';
+import { describeQuiet } from '../../archive/history/change-diffs.ts';
 import { toKeyFilter } from '../../archive/history/key-filter.ts';
-import { listChanges, spanOf, type UndoAdvice, type WantedChanges } from '../../archive/history/list-changes.ts';
+import { listChanges, spanOf, type UndoAdvice } from '../../archive/history/list-changes.ts';
 import { isMixed, type Undoing } from '../../archive/history/object-undo.ts';
 import { planUndo } from '../../archive/history/release-undo.ts';
 import { HistorySelection } from '../../archive/history/selection.ts';
 import { formatCommand, toFlags } from '../../archive/history/typed-command.ts';
-import { parseDiffFlags, parseSelection } from '../../archive/history-flags.ts';
-import { UsageError } from '../flags/flag.ts';
+import { parseSelection, parseWanted, type WantedChanges } from '../../archive/history-flags.ts';
 import { parseBound } from '../flags/moment-words.ts';
-import { formatHistoryFlags, type PluginCommand, type PluginFlags } from '../flags/plugin-flags.ts';
+import { formatHistoryFlags, type PluginCommand } from '../flags/plugin-flags.ts';
 import { adviseOtherStores } from '../other-stores.ts';
 import type { Session } from '../session.ts';
 import { chooseLayout } from './change-layouts.ts';
 import { findListedDrop } from './listed-drop.ts';
-import { adviseOnLoss } from './loss-advice.ts';
+import { adviseOnLoss, formatSelection } from './loss-advice.ts';
 import { explainUndated } from './member-history.ts';
 import { formatObject, formatUndelete } from './object-words.ts';
 import { adviseArchiving, openWholeHistory, type WholeHistory } from './whole-history.ts';
 
 export async function changes(session: Session, { words: [name = '', ...words], flags }: PluginCommand): Promise<void> {
   const { screen, signal } = session;
-  const wanted = parseWanted(flags, session.now);
-  const selection = parseSelection({ ...flags, in: flags.in === undefined ? undefined : [flags.in] }, words);
-  const file = flags['encryption-config'];
-  const decryption = file === undefined ? undefined : await readEncryptionConfig(file);
-  const diff = parseDiffFlags(flags);
+  const wanted = parseWanted(flags, (flag) => parseBound(flag, flags[flag], session.now));
+  const selection = parseSelection(flags, words);
+  const decryption = readEncryptionConfig(flags['encryption-config']);
   const asksForLoss = wanted.since !== undefined && !wanted.what.includes('put') && words.length === 0;
   const drop = asksForLoss ? await findListedDrop(session, name, wanted.since) : undefined;
   // The advice on a loss also looks at other keys.
@@ -53,33 +48,31 @@ export async function changes(session: Session, { words: [name = '', ...words], 
   try {
     const history = decryptHistory(whole.history, decryption);
     const selected = await new HistorySelection(selection, signal).in(history);
-    const note = (text: string) => screen.tell(`Note: ${text}.`);
-    const diffs = diff && new ChangeDiffs({ ...diff, decryption, note });
     const columns = screen.isTerminal ? screen.columns : Number.POSITIVE_INFINITY;
-    const way = await listChanges(wanted, {
+    const { way, quiet } = await listChanges(wanted, {
       ...whole,
       history,
       selected,
-      diffs,
-      tellHidden: flags.output ? undefined : note,
+      decryption,
+      isForPeople: !flags.output,
       chooseLayout: (longestKey, findObject) =>
-        chooseLayout(flags, history, longestKey, columns, findObject, diffs && selected),
+        chooseLayout(flags, history, longestKey, columns, findObject, wanted.diff && selected),
       write: (text) => screen.write(text),
+      note: screen.note,
       signal,
     });
-    if (way === undefined && !diffs?.quiet) await expectKnownObjects(history, selected, note, signal);
-    if (diffs?.quiet) screen.tell(describeQuiet(diffs.quiet));
+    if (quiet > 0) screen.tell(describeQuiet(quiet));
     const { from, to, isShort } = await explainList(session, name, wanted, whole, way);
     if (flags.output) return;
     if (asksForLoss && cluster && selected.of === 'keys' && way?.object === undefined) {
       const isLost = await adviseOnLoss(session, {
         cluster,
         whole,
-        deletions: { prefix: wanted.prefix, from, to },
+        deletions: { prefix: selected.prefix, from, to },
         drop,
       });
       if (way && !isLost && !isShort) screen.tell('Each of these keys exists again, or had a lease.');
-    } else if (way && !(await adviseObjectUndo(session, name, cluster, { history, way, change: diffs?.last, signal })))
+    } else if (way && !(await adviseObjectUndo(session, name, cluster, { history, way, signal })))
       await adviseWayBack(session, name, cluster, way);
   } finally {
     await close();
@@ -118,7 +111,7 @@ async function adviseObjectUndo(
   { screen, namespace, flags }: Session,
   name: string,
   cluster: WholeHistory['cluster'],
-  undoing: Pick<Undoing, 'history' | 'way' | 'change' | 'signal'>,
+  undoing: Pick<Undoing, 'history' | 'way' | 'signal'>,
 ): Promise<boolean> {
   const { way } = undoing;
   const { object } = way;
@@ -203,22 +196,8 @@ async function adviseWayBack(
       screen.tell(`The command below creates the cluster again. ${HOW_TO_FILL_IN} ${words}`, restore(` ${TO_FILL_IN}`));
     return;
   }
-  if (keys) {
-    const { names, prefix = '', mode } = keys;
-    const some = names?.map((key) => ` --key=${quoteWord(key)}`).join('') ?? ` --prefix=${quoteWord(prefix)}`;
-    screen.tell(
-      'To undo the last change, and leave other keys as they are:',
-      restore(some + (mode ? ` --mode ${mode}` : '')),
-    );
-  }
+  if (keys) screen.tell('To undo the last change, and leave other keys as they are:', restore(formatSelection(keys)));
   if (isExternal(cluster)) return;
   screen.tell('A restore of all data also takes back every later write.');
   screen.tell(words, restore());
-}
-
-function parseWanted({ prefix = '', since, until, what = 'put,delete' }: PluginFlags, now: number): WantedChanges {
-  const kinds = what.toLowerCase().split(',');
-  if (kinds.some((kind) => kind !== 'put' && kind !== 'delete'))
-    throw new UsageError(`--what is "${what}": use put, delete or put,delete`);
-  return { prefix, since: parseBound('since', since, now), until: parseBound('until', until, now), what: kinds };
 }

@@ -4,7 +4,7 @@ import { readEncryptionConfig } from '../../../archives/kubernetes/encryption-co
 import { printMoment } from '../../archive/history/get.ts';
 import { toNameFilter } from '../../archive/history/key-filter.ts';
 import { lookInto, type ReadView } from '../../archive/history/looking.ts';
-import { type NamedSource, OpenedSource, type SourceAccess } from '../../archive/history/open-source.ts';
+import { OpenedSource, type Source } from '../../archive/history/open-source.ts';
 import { readPresent } from '../../archive/history/present-keys.ts';
 import { parsePrinting, parseSelection } from '../../archive/history-flags.ts';
 import { type Terminal, terminal } from '../../archive/terminal.ts';
@@ -12,7 +12,7 @@ import type { PluginCommand } from '../flags/plugin-flags.ts';
 import { storeFor } from '../runs.ts';
 import { Failure, type Session } from '../session.ts';
 import { askMembers, fetchHistory } from './member-history.ts';
-import { withStore } from './store-history.ts';
+import { withArchives } from './store-history.ts';
 import { chooseSources } from './whole-history.ts';
 
 /** The members may have compacted it. */
@@ -22,42 +22,26 @@ export async function getMoment(
   session: Session,
   { words: [name = '', ...words], flags }: PluginCommand,
 ): Promise<void> {
-  const { screen, signal, namespace } = session;
+  const { screen, signal } = session;
   const printing = parsePrinting(flags, session.now);
-  const selection = parseSelection({ ...flags, in: flags.in === undefined ? undefined : [flags.in] }, words);
-  const file = flags['encryption-config'];
-  const decryption = file === undefined ? undefined : await readEncryptionConfig(file);
-  const io: Terminal = {
-    ...terminal,
-    stdout: (text) => screen.write(text),
-    note: (text) => screen.tell(`Note: ${text}.`),
-  };
-  const print = async (source: NamedSource, access: SourceAccess, present?: ReadView) => {
-    const onlyKeys = toNameFilter(selection);
-    const opened = new OpenedSource(source, io, signal, { ...access, decryption, onlyKeys, isQuestion: true });
-    const looking = lookInto(opened, { selection, decryption, isStore: source.kind === 'cluster' }, io, signal);
-    try {
-      await printMoment(looking, present ?? (await looking.open(printing.at)), printing);
-    } finally {
-      await opened.close();
-    }
+  const selection = parseSelection(flags, words);
+  const decryption = readEncryptionConfig(flags['encryption-config']);
+  const io: Terminal = { ...terminal, stdout: (text) => screen.write(text), note: screen.note };
+  const print = async (source: Source, present?: ReadView) => {
+    const reading = { decryption, onlyKeys: toNameFilter(selection), isQuestion: true };
+    await using opened = new OpenedSource(source, io, signal, reading);
+    const looking = lookInto(opened, selection);
+    await printMoment(looking, present ?? (await looking.open(printing.at)), printing);
   };
   const { found, changesStore, onlyStore } = await chooseSources(session, name);
   if (onlyStore === undefined && printing.at !== 'last') {
     const cluster = found ?? (await session.cluster(name));
     try {
-      const members = {
-        kind: 'members',
-        endpoints: '',
-        engine: undefined,
-        tlsFolder: undefined,
-        user: undefined,
-      } as const;
       const present =
         printing.at === undefined
           ? await readPresent((ask) => askMembers(session, cluster, 'get', ask), selection, signal)
           : undefined;
-      return await print(members, { openMembers: () => fetchHistory(session, cluster, 'get') }, present);
+      return await print({ kind: 'members', open: () => fetchHistory(session, cluster, 'get') }, present);
     } catch (error) {
       const isOlder = printing.at !== undefined && error instanceof ArchiveError && MAY_BE_OLDER.includes(error.code);
       if (!isOlder || flags.member !== undefined) throw error;
@@ -66,6 +50,6 @@ export async function getMoment(
     }
   }
   const store = onlyStore ?? changesStore ?? (await storeFor(session, name));
-  const archives = { kind: 'cluster', cluster: `${namespace}/${name}`, clusterId: flags['cluster-id'] } as const;
-  await withStore(session, { cluster: name, store, verb: 'get' }, (access) => print(archives, access));
+  const reading = { cluster: name, found, store, verb: 'get' };
+  await withArchives(session, reading, (archives) => print({ kind: 'cluster', archives }));
 }

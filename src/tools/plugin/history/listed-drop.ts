@@ -3,8 +3,8 @@ import type { ChangesStatus } from '../../../api/changes.ts';
 import type { KeyDrop } from '../../../api/key-drop.ts';
 import { raftSnapshot, raftSnapshotPolicy } from '../../../api/kinds.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
+import type { Bound } from '../../../archives/moments/sample-snapshots.ts';
 import { findAroundDrop, findLastBefore } from '../../../operator/resources/key-drops/holds.ts';
-import type { Bound } from '../../archive/history-flags.ts';
 import type { Session } from '../session.ts';
 import type { DropArchive } from './whole-history.ts';
 

@@ -71,7 +71,7 @@ async function advisePutBack(session: Session, { cluster, whole, deletions }: Lo
       ...selections.map((selection) => restore(revision, formatSelection(selection))),
     );
   const putLast = ({ key, last }: LostKey) =>
-    restore(last, `${formatSelection({ names: [toTypable(key).text] })} --mode Overwrite`);
+    restore(last, formatSelection({ names: [toTypable(key).text], mode: 'Overwrite' }));
   const isFew = (some: readonly LostKey[]) =>
     some.length <= FEW_KEYS && some.every(({ key }) => toTypable(key).isWhole);
   // Keys that came and went within the list may be those of a queue.
@@ -90,8 +90,11 @@ function describeLoss({ revision, current, older, lacking }: Loss): string {
   return `${lost} Revision ${revision} has the last values of ${current.length}, older values of ${older.length}, and lacks ${lacking.length}. If clients deleted some of them on purpose, repeat this command with the --prefix of the others.`;
 }
 
-const formatSelection = ({ names, prefix = '' }: KeySelection): string =>
-  names?.map((name) => ` --key=${quoteWord(name)}`).join('') ?? ` --prefix=${quoteWord(prefix)}`;
+/** For the end of a `restore` that puts keys back. */
+export function formatSelection({ names, prefix = '', mode }: KeySelection): string {
+  const keys = names?.map((name) => ` --key=${quoteWord(name)}`).join('') ?? ` --prefix=${quoteWord(prefix)}`;
+  return mode ? `${keys} --mode ${mode}` : keys;
+}
 
 /**
  * A snapshot lacks the last values, so it comes only after all that may have them. A put-back leaves existing keys

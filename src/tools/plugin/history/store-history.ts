@@ -7,14 +7,11 @@ import { describeRunning } from '../../../archives/contract/running-cluster.ts';
 import { expectEngine } from '../../../archives/format/check.ts';
 import { keysOfSecret } from '../../../archives/format/keys.ts';
 import { ArchiveError, type Keys } from '../../../archives/format/types.ts';
-import { planSpan } from '../../../archives/moments/plan-span.ts';
+import { openSpan } from '../../../archives/moments/open-archives.ts';
+import { openPlan } from '../../../archives/moments/open-moment.ts';
 import type { Span } from '../../../archives/moments/sample-snapshots.ts';
-import {
-  type HistoryOptions,
-  type MomentPlan,
-  type OpenedHistory,
-  openHistory,
-} from '../../../archives/state/open-history.ts';
+import type { ClusterArchives } from '../../../archives/moments/try-plans.ts';
+import type { HistoryOptions, OpenedHistory } from '../../../archives/state/open-history.ts';
 import { openStore } from '../../../archives/stores/open-store.ts';
 import { type Environment, isColdError, type Store, StoreError } from '../../../archives/stores/store.ts';
 import { secretOf } from '../../../archives/stores/store-secret.ts';
@@ -22,7 +19,6 @@ import { parseStoreSpec } from '../../../archives/stores/store-spec.ts';
 import { configMaps, secrets } from '../../../kube/kinds.ts';
 import { trustOf } from '../../../operator/resources/stores/store-access.ts';
 import { asChecked, storeFor } from '../../../operator/resources/stores/store-readiness.ts';
-import { findExactMoment } from '../../archive/history/open-source.ts';
 import { formatCommand, toFlags } from '../../archive/history/typed-command.ts';
 import { Failure, isForbidden, type Session } from '../session.ts';
 import { execStore } from './exec-store.ts';
@@ -37,6 +33,8 @@ const PATIENCE_SECONDS = '5';
 
 interface Reading {
   readonly cluster: string;
+  /** Absent: it is gone. */
+  readonly found: AnyCluster | undefined;
   readonly store: string;
   /** The command that needs it. */
   readonly verb: string;
@@ -51,23 +49,18 @@ export function readStoreHistory(
   session: Session,
   reading: Reading,
   wanted: (Span & Pick<HistoryOptions, 'onlyKeys'>) | { readonly key: string },
-  found?: AnyCluster,
 ): Promise<StoreHistory> {
-  const { screen, signal, namespace, flags } = session;
-  const cluster = `${namespace}/${reading.cluster}`;
-  return withStore(session, reading, async ({ store, keys }) => {
-    const options = { clusterId: flags['cluster-id'], running: describeRunning(found), keys, signal };
+  const { screen } = session;
+  return withArchives(session, reading, async (archives) => {
     const step = `Reading store ${reading.store}`;
     screen.progress(step, '');
-    const plan: MomentPlan | undefined =
-      'key' in wanted
-        ? { objects: [wanted.key] }
-        : await planSpan(store, `${cluster}/`, wanted, { ...options, focus: wanted });
-    if (plan === undefined) throw new Failure(`store ${reading.store} has no archive of ${cluster}`);
     const onProgress = (bytes: number, total: number) => screen.progress(step, '', Math.floor((100 * bytes) / total));
-    const sparing = 'key' in wanted ? {} : { onlyKeys: wanted.onlyKeys, timesFor: findExactMoment(wanted) };
-    const opened = await openHistory(store, plan, { ...options, ...sparing, onProgress });
-    for (const note of plan.notes ?? []) screen.tell(`Note: ${note}.`);
+    const opening = { ...archives, onProgress };
+    const opened =
+      'key' in wanted
+        ? await openPlan(archives.store, { objects: [wanted.key] }, opening)
+        : await openSpan({ ...opening, focus: wanted, onlyKeys: wanted.onlyKeys }, wanted, screen.note);
+    if (!opened) throw new Failure(`store ${reading.store} has no archive of ${archives.prefix.slice(0, -1)}`);
     return { ...opened, clusterId: expectEngine(opened.summary.meta, 'Etcd').clusterId };
   });
 }
@@ -76,15 +69,18 @@ export function readStoreHistory(
  * Runs `work` with the store as this machine reaches it, or else through its Job for changes. Throws a Failure, with
  * another way to the same data, if neither can be read.
  */
-export async function withStore<T>(
+export async function withArchives<T>(
   session: Session,
   reading: Reading,
-  work: (access: StoreAccess) => Promise<T>,
+  work: (archives: ClusterArchives) => Promise<T>,
 ): Promise<T> {
-  const { screen, signal } = session;
+  const { screen, signal, namespace, flags } = session;
+  const hints = { clusterId: flags['cluster-id'], running: describeRunning(reading.found) };
   const attempt = async (open: () => Promise<StoreAccess>) => {
     const access = await open();
-    return work(access).finally(() => access.store.close());
+    return work({ ...access, ...hints, prefix: `${namespace}/${reading.cluster}/`, signal }).finally(() =>
+      access.store.close(),
+    );
   };
   const isClosed = (error: unknown) =>
     !signal.aborted && !isColdError(error) && (error instanceof StoreError || isForbidden(error));

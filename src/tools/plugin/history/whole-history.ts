@@ -78,7 +78,7 @@ export async function openWholeHistory(
   const { flags, screen } = session;
   const { found, changesStore, onlyStore } = await chooseSources(session, name);
   const readStore: ReadStore = async (store, wanted) =>
-    (await import('./store-history.ts')).readStoreHistory(session, { cluster: name, store, verb }, wanted, found);
+    (await import('./store-history.ts')).readStoreHistory(session, { cluster: name, found, store, verb }, wanted);
   if (onlyStore !== undefined) {
     const store = onlyStore;
     const isOfArchive = store === archive?.store && flags['cluster-id'] === undefined;
@@ -90,11 +90,7 @@ export async function openWholeHistory(
   const cluster = found ?? (await session.cluster(name));
   const recent = await fetchHistory(session, cluster, verb);
   const alone = { ...recent, cluster, changesStore };
-  const { isShort, to } = spanOf(
-    { since: span.since, until: span.until, prefix: '', what: [] },
-    recent.history,
-    recent,
-  );
+  const { isShort, to } = spanOf(span, recent.history, recent);
   const store = changesStore ?? archive?.store;
   if (store === undefined || !isShort) return alone;
   let stored: StoreHistory;

@@ -62,7 +62,7 @@ async function lookUpDeletion(
   const { history, times, close } = fetched;
   try {
     const { revision, notes = [] } = await findRevision(history, times, { kind: 'beforeDeletion', key }, signal);
-    for (const note of notes) screen.tell(`Note: ${note}.`);
+    notes.forEach(screen.note);
     const later = { puts: 0, deletions: 0 };
     const counting = history.changes((_buffer, _record, changedAt, isDeletion) => {
       if (changedAt > revision) later[isDeletion ? 'deletions' : 'puts']++;
