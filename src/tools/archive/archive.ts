@@ -56,10 +56,11 @@ export async function runArchive(
   const onSignal = () => stop.abort(new Error('interrupted'));
   for (const name of ['SIGINT', 'SIGTERM']) process[mustFinish ? 'on' : 'once'](name, onSignal);
   try {
-    await load(command);
+    const run = (await commands[command.verb]()) as Running<ArchiveCommand['verb']>;
+    if ('place' in command && command.place.kind === 'store') await import('./store-file.ts');
     onLoaded();
     using showing = showProgress(io, `raftsman archive ${command.verb}`);
-    await perform(await withLocalEtcd(command, showing), showing, stop.signal);
+    await run(await withLocalEtcd(command, showing), showing, stop.signal);
     return 0;
   } catch (error) {
     // Only the data tell whether some words fit together.
@@ -102,73 +103,44 @@ async function withLocalEtcd(command: ArchiveCommand, io: Terminal): Promise<Arc
   }) as ArchiveCommand;
 }
 
-/** Loads what this command needs beyond reading a file. That is most of the program. */
-async function load(command: ArchiveCommand): Promise<void> {
-  if (command.verb === 'save') await import('./save.ts');
-  if (command.verb === 'log') await import('./history/log.ts');
-  if (command.verb === 'get') await import('./history/get.ts');
-  if (command.verb === 'diff') await import('./history/diff.ts');
-  if (command.verb === 'put-back') await import('./history/put-back.ts');
-  if (command.verb === 'usage') await import('./usage/print-usage.ts');
-  if (command.verb === 'export') await import('./history/export.ts');
-  if (command.verb === 'restore-kubeadm') await import('./kubeadm/restore-kubeadm.ts');
-  if ('place' in command && command.place.kind === 'store') await import('./store-file.ts');
-}
+type Running<Verb> = (
+  command: ArchiveCommand & { readonly verb: Verb },
+  io: Terminal,
+  signal: AbortSignal,
+) => Promise<void>;
 
-async function perform(command: ArchiveCommand, io: Terminal, signal: AbortSignal): Promise<void> {
-  switch (command.verb) {
-    case 'help':
-      io.stdout((await import('./help-text.ts')).formatHelp(command.topic));
-      return;
-    case 'save': {
-      const { save } = await import('./save.ts');
-      const summary = await save(command, io, signal);
-      io.stdout(`saved ${nameOf(command.place)}: ${formatSummary(summary)}\n`);
-      return;
-    }
-    case 'inspect':
-      io.stdout(`${describeArchive(await read(command, io, signal))}\n`);
-      return;
-    case 'verify':
-      io.stdout(`${nameOf(command.place)} is good: ${formatSummary(await read(command, io, signal))}\n`);
-      return;
-    case 'list':
-      return (await import('./list.ts')).list(
-        command,
-        io.env,
-        { write: io.stdout, note: noteTo(io) },
-        signal,
-        io.findLogin,
-      );
-    case 'delete-changes':
-      return (await import('./delete-changes.ts')).deleteChanges(command, io, signal);
-    case 'log':
-      return (await import('./history/log.ts')).log(command, io, signal);
-    case 'get':
-      return (await import('./history/get.ts')).get(command, io, signal);
-    case 'diff':
-      return (await import('./history/diff.ts')).diff(command, io, signal);
-    case 'put-back':
-      return (await import('./history/put-back.ts')).putBack(command, io, signal);
-    case 'usage':
-      return (await import('./usage/print-usage.ts')).printUsage(command, io, signal);
-    case 'export':
-      return (await import('./history/export.ts')).exportMoment(command, io, signal);
-    case 'restore-kubeadm':
-      return (await import('./kubeadm/restore-kubeadm.ts')).restoreKubeadm(command, io, signal);
-    case 'convert': {
-      const { path, summary } = await convert(command, io, signal);
-      io.stdout(`converted ${path} to ${nameOf(command.place)}: ${formatSummary(summary)}\n`);
-      return;
-    }
-  }
-}
+/** Each loads what it needs beyond reading a file. That is most of the program. */
+const commands: { readonly [Verb in ArchiveCommand['verb']]: () => Promise<Running<Verb>> } = {
+  help: async () => {
+    const { formatHelp } = await import('./help-text.ts');
+    return async ({ topic }, io) => io.stdout(formatHelp(topic));
+  },
+  save: async () => {
+    const { save } = await import('./save.ts');
+    return async (command, io, signal) =>
+      io.stdout(`saved ${nameOf(command.place)}: ${formatSummary(await save(command, io, signal))}\n`);
+  },
+  inspect: async () => async (command, io, signal) =>
+    io.stdout(`${describeArchive(await read(command, io, signal))}\n`),
+  verify: async () => async (command, io, signal) =>
+    io.stdout(`${nameOf(command.place)} is good: ${formatSummary(await read(command, io, signal))}\n`),
+  convert: async () => convert,
+  list: async () => (await import('./list.ts')).list,
+  'delete-changes': async () => (await import('./delete-changes.ts')).deleteChanges,
+  log: async () => (await import('./history/log.ts')).log,
+  get: async () => (await import('./history/get.ts')).get,
+  diff: async () => (await import('./history/diff.ts')).diff,
+  'put-back': async () => (await import('./history/put-back.ts')).putBack,
+  usage: async () => (await import('./usage/print-usage.ts')).printUsage,
+  export: async () => (await import('./history/export.ts')).exportMoment,
+  'restore-kubeadm': async () => (await import('./kubeadm/restore-kubeadm.ts')).restoreKubeadm,
+};
 
 async function convert(
   command: Extract<ArchiveCommand, { verb: 'convert' }>,
   io: Terminal,
   signal: AbortSignal,
-): Promise<{ path: string; summary: ArchiveSummary }> {
+): Promise<void> {
   const { source: path, from, place } = command;
   const { store, packing, keys } = await openTarget(command, io);
   try {
@@ -184,7 +156,7 @@ async function convert(
         store === undefined
           ? await convertToFile(source, nameOf(place), options)
           : await convertToStore(source, store, storeKeyOf(place), options);
-      return { path: source.path, summary };
+      io.stdout(`converted ${source.path} to ${nameOf(place)}: ${formatSummary(summary)}\n`);
     } finally {
       await source.close?.();
     }

@@ -10,17 +10,15 @@ import { isColdError } from '../../archives/stores/store.ts';
 import { formatSize } from '../../operator/resources/words/units.ts';
 import type { DeleteChangesCommand } from './archive-flags.ts';
 import { escapeControls } from './change-lines.ts';
-import { openNamedKeys } from './named-keys.ts';
-import { openStoreAt } from './target.ts';
+import { withSource } from './history/open-source.ts';
 import type { Terminal } from './terminal.ts';
 
-export async function deleteChanges(command: DeleteChangesCommand, io: Terminal, signal: AbortSignal): Promise<void> {
-  const { source, force, yes } = command;
-  const say = (line: string) => io.stdout(`${escapeControls(line)}\n`);
-  const named = await openNamedKeys(command.keys);
-  const { store, keys } = await openStoreAt(source, io);
-  try {
-    const archives = { store, prefix: `${source.cluster}/`, keys: named ?? keys, signal };
+export const deleteChanges = (command: DeleteChangesCommand, io: Terminal, signal: AbortSignal): Promise<void> =>
+  withSource(command, io, signal, async (opened) => {
+    const { source, force, yes } = command;
+    const say = (line: string) => io.stdout(`${escapeControls(line)}\n`);
+    const archives = opened.source.archives!;
+    const { store } = archives;
     const within = `${toChangesPrefix(archives.prefix)}${source.clusterId ? `${source.clusterId.toLowerCase()}/` : ''}`;
     const listed = await listChanges(store, within, { signal });
     if (listed.length === 0) return say(`${store.location} has no archived changes in ${within}`);
@@ -48,10 +46,7 @@ export async function deleteChanges(command: DeleteChangesCommand, io: Terminal,
       await store.delete(key, { signal });
     }
     say(`Deleted ${describe(due)}.`);
-  } finally {
-    store.close();
-  }
-}
+  });
 
 /**
  * Reads the last moment of a history as a restore does. Resolves to the snapshot that it builds on, or to why there is

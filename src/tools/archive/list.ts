@@ -12,27 +12,19 @@ import type { ClusterHistory } from '../../archives/moments/histories.ts';
 import { describeEmptyStarts } from '../../archives/moments/kubernetes-histories.ts';
 import { type SurveyedFolder, surveyChanges } from '../../archives/moments/survey-changes.ts';
 import { judgeUse } from '../../archives/stores/judge-use.ts';
-import { type Environment, type Store, StoreError } from '../../archives/stores/store.ts';
+import { type Store, StoreError } from '../../archives/stores/store.ts';
 import { type KnownArchive, type StoreHoldings, survey, withFacts } from '../../archives/stores/survey-archives.ts';
 import { formatSize } from '../../operator/resources/words/units.ts';
 import type { ListCommand } from './archive-flags.ts';
 import { adviseControlPlane, isControlPlane } from './control-plane-advice.ts';
-import { openStorePlace } from './store-file.ts';
-import type { FindLogin } from './terminal.ts';
+import { noteTo, openStoreAt } from './target.ts';
+import type { Terminal } from './terminal.ts';
 
-export interface ListOutput {
-  readonly write: (text: string) => void;
-  readonly note: (text: string) => void;
-}
+type Write = (text: string) => void;
 
-export async function list(
-  command: ListCommand,
-  environment: Environment,
-  { write, note }: ListOutput,
-  signal: AbortSignal,
-  findLogin?: FindLogin,
-): Promise<void> {
-  const { store, keys } = await openStorePlace(command, environment, note, findLogin);
+export async function list(command: ListCommand, io: Terminal, signal: AbortSignal): Promise<void> {
+  const { stdout: write } = io;
+  const { store, keys } = await openStoreAt(command, io);
   try {
     const { namespace, cluster, clusterId, last } = command;
     const all = await survey(store, {
@@ -43,7 +35,7 @@ export async function list(
     });
     const holdings = clusterId === undefined ? all : await narrowToId(store, all, { clusterId, last }, signal);
     const archives = withFacts(store, holdings.newest, { signal });
-    const folders = await findChanges(store, command, note, signal);
+    const folders = await findChanges(store, command, noteTo(io), signal);
     if (command.json) return await writeJson(store, holdings, archives, folders, write);
     const listed = await writeTable(store, holdings, archives, command, write);
     const pasts = await readHistories(store, clusterId === undefined ? listed : [], { keys, signal });
@@ -62,7 +54,7 @@ interface Found {
 const clusterOf = ({ namespace, cluster }: { readonly namespace: string; readonly cluster: string }) =>
   `${namespace}/${cluster}`;
 
-function writeChangesAndAdvice(command: ListCommand, { listed, folders, pasts }: Found, write: ListOutput['write']) {
+function writeChangesAndAdvice(command: ListCommand, { listed, folders, pasts }: Found, write: Write) {
   const byCluster = Map.groupBy(listed, ({ held }) => clusterOf(held));
   const planes = new Map([...byCluster].filter(([name, own]) => isControlPlane(own, pasts.get(name) ?? [])));
   const lost = [...pasts].map(([name, histories]) => (planes.has(name) ? '' : adviseLost(name, histories))).join('');
@@ -105,7 +97,7 @@ async function narrowToId(
 async function findChanges(
   store: Store,
   command: ListCommand,
-  note: ListOutput['note'],
+  note: Write,
   signal: AbortSignal,
 ): Promise<SurveyedFolder[]> {
   const folders: SurveyedFolder[] = [];
@@ -124,7 +116,7 @@ async function writeJson(
   { count, bytes, others }: StoreHoldings,
   archives: AsyncIterable<KnownArchive>,
   folders: readonly SurveyedFolder[],
-  write: (text: string) => void,
+  write: Write,
 ): Promise<void> {
   write(`${JSON.stringify({ location, count, bytes, others }).slice(0, -1)},"archives":[`);
   let comma = '\n';
@@ -150,7 +142,7 @@ async function writeTable(
   { count, bytes, others, newest }: StoreHoldings,
   archives: AsyncIterable<KnownArchive>,
   { namespace, cluster }: ListCommand,
-  write: (text: string) => void,
+  write: Write,
 ): Promise<KnownArchive[]> {
   const row = (cells: readonly string[], key: string) =>
     write(
@@ -244,7 +236,7 @@ ${withoutKubernetes}`;
 function writeChanges(
   folders: readonly SurveyedFolder[],
   { isIdGiven, isWanted }: { readonly isIdGiven: boolean; readonly isWanted: (folder: SurveyedFolder) => boolean },
-  write: (text: string) => void,
+  write: Write,
 ): string {
   if (folders.length === 0) return '';
   const formatTime = (time: number) => (time > 0 ? timestamp(new Date(time)) : '-');
