@@ -132,7 +132,7 @@ const mistaken: Readonly<Record<string, string>> = {
 };
 
 /** `a, b or c`. */
-export const formatChoice = (words: readonly string[]): string =>
+const formatChoice = (words: readonly string[]): string =>
   words.length === 1 ? words[0]! : `${words.slice(0, -1).join(', ')} or ${words.at(-1)}`;
 
 /** Undefined: a table for people. */
@@ -144,4 +144,16 @@ export function parseOutput<const Form extends string>(
   if (form === undefined && typed !== undefined)
     throw new UsageError(`--output is "${typed}": use ${formatChoice(forms)}, or leave it out`);
   return form;
+}
+
+/** The choice that a flag names, in capitals or not. Undefined if the flag is absent. */
+export function parseChoice<Choice extends string>(
+  flag: string,
+  typed: string | undefined,
+  choices: readonly Choice[],
+): Choice | undefined {
+  const choice = choices.find((choice) => choice.toLowerCase() === typed?.toLowerCase());
+  if (choice === undefined && typed !== undefined)
+    throw new UsageError(`--${flag} is "${typed}": use ${formatChoice(choices)}`);
+  return choice;
 }

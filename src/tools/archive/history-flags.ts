@@ -1,7 +1,7 @@
 /** The flags of the verbs that read a history: `log`, `get`, `diff`, `usage`, `put-back` and `export`. */
 
 import type { Bound, Span } from '../../archives/moments/sample-snapshots.ts';
-import { type FlagValues, formatChoice, parseOutput, UsageError } from './flag-table.ts';
+import { type FlagValues, parseChoice, parseOutput, UsageError } from './flag-table.ts';
 import { type HistorySource, type MembersNamed, parseMembers, parseSource } from './source-flags.ts';
 import { machineZone } from './time-zones.ts';
 import { parseTime } from './typed-time.ts';
@@ -64,7 +64,7 @@ export interface DiffCommand extends SelectingCommand {
   readonly output: 'yaml' | 'json' | undefined;
 }
 
-const modes = ['Missing', 'Overwrite', 'Exact'] as const;
+export const modes = ['Missing', 'Overwrite', 'Exact'] as const;
 
 export interface PutBackCommand extends SelectingCommand {
   readonly verb: 'put-back';
@@ -189,9 +189,7 @@ export function parsePutBack(values: FlagValues, words: readonly string[], now: 
   const { selection } = selecting;
   if (selection.words.length + selection.namespaces.length === 0 && !selection.prefix && values.until === undefined)
     throw new UsageError('put-back needs to know what to put back: name a KEY, --prefix, KIND/NAME or --in NAMESPACE');
-  const mode = modes.find((mode) => mode.toLowerCase() === values.mode?.toLowerCase());
-  if (mode === undefined && values.mode !== undefined)
-    throw new UsageError(`--mode is "${values.mode}": use ${formatChoice(modes)}`);
+  const mode = parseChoice('mode', values.mode, modes);
   if (undo !== undefined && !isRevision(undo))
     throw new UsageError(`--undo is "${undo}": use the revision that put-back printed`);
   const { tlsFolder, user, engine } = parseMembers(values);

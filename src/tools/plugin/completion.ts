@@ -15,6 +15,7 @@ import { targetName } from '../../api/restore.ts';
 import { namespaces } from '../../kube/kinds.ts';
 import type { KubeObject } from '../../kube/objects.ts';
 import { outcomeOf } from '../../operator/health/rows.ts';
+import { modes } from '../archive/history-flags.ts';
 import { spellsKind } from './flags/object-names.ts';
 import {
   describeFlag,
@@ -27,7 +28,6 @@ import {
   parseWords,
   verbs,
 } from './flags/plugin-flags.ts';
-import { modes } from './restore/restore-keys.ts';
 import type { Screen } from './screen.ts';
 import { Session } from './session.ts';
 

@@ -8,7 +8,7 @@ import { kubectlCommand, namedAs, pluginCommand, spelledOut } from '../../operat
 import { snapshotRows } from '../../operator/health/rows.ts';
 import { isAbsent, judgeArchive } from '../../operator/resources/backups/restorable.ts';
 import { VERIFY } from '../../operator/resources/labels.ts';
-import { UsageError } from './flags/flag.ts';
+import { parseChoice } from './flags/flag.ts';
 import type { PluginCommand } from './flags/plugin-flags.ts';
 import { wrapped } from './screen.ts';
 import { Failure, type Session } from './session.ts';
@@ -18,7 +18,7 @@ const LOOK_MS = 500;
 export async function verify(session: Session, { words: [cluster = '', given], flags }: PluginCommand): Promise<void> {
   const { client, screen } = session;
   const { mode = 'Restore', output } = flags;
-  if (!/^(restore|checksum)$/i.test(mode)) throw new UsageError(`--mode is "${mode}": use Restore or Checksum`);
+  parseChoice('mode', mode, ['Restore', 'Checksum']);
   const name = await chooseSnapshot(session, cluster, given);
   // The operator acts once on each value.
   const annotations = { [VERIFY]: `${mode} ${new Date(session.now).toISOString()}` };

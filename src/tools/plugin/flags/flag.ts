@@ -9,4 +9,4 @@ export interface Flag {
   readonly help: string;
 }
 
-export { UsageError } from '../../archive/flag-table.ts';
+export { parseChoice, UsageError } from '../../archive/flag-table.ts';

@@ -15,7 +15,7 @@ import { flagFault } from '../../../base/flag-errors.ts';
 import { parseClusterId } from '../../archive/source-flags.ts';
 import { type DataFormat, dataFormats } from '../data-formats.ts';
 import { connectionFlags } from './connection-flags.ts';
-import { type Flag, UsageError } from './flag.ts';
+import { type Flag, parseChoice, UsageError } from './flag.ts';
 import { MOMENTS } from './moment-words.ts';
 import { parseObjectName, podKind, type Spelled, spellsKind } from './object-names.ts';
 
@@ -419,10 +419,7 @@ function parseValues(
   if (from !== undefined && !isNamespaceName(from))
     throw new UsageError(`--from-namespace is "${from}": use the name of a namespace`);
   if (output === undefined) return given;
-  const known = formatsOf(verb);
-  const format = output.toLowerCase();
-  if (!known.includes(format))
-    throw new UsageError(`--output is "${output}": use ${known.slice(0, -1).join(', ')} or ${known.at(-1)}`);
+  const format = parseChoice('output', output, formatsOf(verb));
   return format === 'wide' ? { ...given, wide: true } : { ...given, output: format as DataFormat };
 }
 

@@ -6,7 +6,8 @@ import type { KeysTarget } from '../../../api/put-back.ts';
 import { type RaftRestore, targetName } from '../../../api/restore.ts';
 import { pluginCommand } from '../../../operator/health/cluster-state.ts';
 import { outcomeOf } from '../../../operator/health/rows.ts';
-import { UsageError } from '../flags/flag.ts';
+import { modes } from '../../archive/history-flags.ts';
+import { parseChoice, UsageError } from '../flags/flag.ts';
 import type { PastMoment } from '../flags/moment-words.ts';
 import type { PluginFlags } from '../flags/plugin-flags.ts';
 import { manifestOf, printManifest } from '../runs.ts';
@@ -15,8 +16,6 @@ import { findWritableCluster, finishPutBack, requestPreview } from './put-back.t
 import { type DescribedSource, findSource } from './restore-source.ts';
 
 type Keys = Pick<KeysTarget, 'prefix' | 'names' | 'mode'>;
-
-export const modes = ['Missing', 'Overwrite', 'Exact'] as const satisfies KeysTarget['mode'][];
 
 /** The most that `spec.target.keys.names` takes. */
 const MAX_KEYS = 64;
@@ -40,9 +39,7 @@ export function parseKeys(flags: PluginFlags): Keys | undefined {
   const names = key && [...new Set(key)];
   if (names && names.length > MAX_KEYS)
     throw new UsageError(`--key is given more than ${MAX_KEYS} times: use --prefix`);
-  const mode = modes.find((mode) => mode.toLowerCase() === typed?.toLowerCase());
-  if (typed !== undefined && mode === undefined)
-    throw new UsageError(`--mode is "${typed}": use Missing, Overwrite or Exact`);
+  const mode = parseChoice('mode', typed, modes);
   return { ...(names ? { names } : { prefix }), ...(mode && { mode }) };
 }
 

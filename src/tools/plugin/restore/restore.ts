@@ -30,7 +30,7 @@ import { describeUndo } from '../../../operator/resources/replacement/undo-words
 import { notFound } from '../../../operator/resources/words/not-found.ts';
 import { formatTime } from '../../archive/time-zones.ts';
 import { askToGoOn, describeTime, type Fact, tellFacts } from '../consent.ts';
-import { UsageError } from '../flags/flag.ts';
+import { parseChoice, UsageError } from '../flags/flag.ts';
 import { type MomentOrUndo, momentIn, type PastMoment } from '../flags/moment-words.ts';
 import { formatHistoryFlags, type PluginCommand, type PluginFlags, refuseClusterId } from '../flags/plugin-flags.ts';
 import { readKeyCount } from '../member-metrics.ts';
@@ -293,10 +293,7 @@ function checkNewCluster({ into, size, replicas, engine }: PluginFlags): EngineT
     throw new UsageError(`--size is "${size}": use a size such as 10Gi, without B, and at least 16Mi`);
   if (replicas !== undefined && !/^[1-9]$/.test(replicas))
     throw new UsageError(`--replicas is "${replicas}": use a number of members from 1 to 9`);
-  const type = engineTypes.find((type) => type.toLowerCase() === engine?.toLowerCase());
-  if (engine !== undefined && type === undefined)
-    throw new UsageError(`--engine is "${engine}": use ${engineTypes.join(' or ')}`);
-  return type;
+  return parseChoice('engine', engine, engineTypes);
 }
 
 /** Like the old one, as far as that is known. */
