@@ -148,25 +148,33 @@ function escapeCharacter(character: string): string {
 
 const hexEscape = (byte: number): string => `\\x${byte.toString(16).padStart(2, '0')}`;
 
-/** JSON escapes only the first 32 control characters, and a key may have any. */
-export const escapeJson = (json: string): string =>
-  json.replace(/[\u007f-\u009f]/g, (character) => `\\u00${character.charCodeAt(0).toString(16)}`);
+/** JSON escapes only the first 32 control characters. The test for ASCII is the quicker one, so it comes first. */
+export const escapeInJson = (json: string): string =>
+  json.replace(/[^\n -~](?<=\p{C})/gu, (character) =>
+    character
+      .split('')
+      .map((unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`)
+      .join(''),
+  );
+
+/** Text as the field `name`, and other bytes in Base64 as `nameBytes`. */
+export function toTextField(name: string, bytes: Buffer): Record<string, string> {
+  return isUtf8(bytes) ? { [name]: bytes.toString() } : { [`${name}Bytes`]: bytes.toString('base64') };
+}
 
 export function jsonLayout({ oldest, newest }: { readonly oldest: number; readonly newest: number }): ChangeLayout {
   const head = `{"oldestRevision":${oldest},"newestRevision":${newest},"changes":[`;
   const end = '\n]}\n';
-  const line = (change: ListedChange) => `\n${escapeJson(JSON.stringify(changeData(change)))}`;
+  const line = (change: ListedChange) => `\n${escapeInJson(JSON.stringify(changeData(change)))}`;
   return { head, line, between: ',', end, empty: head + end };
 }
 
 export function changeData({ time, key, bytes, what, diff, ...change }: ListedChange): object {
-  const text = key.toString();
   return {
     ...(time?.absentAt === undefined ? {} : { madeAfter: timestamp(new Date(time.absentAt)) }),
     ...(time?.by === undefined ? {} : { madeBy: timestamp(new Date(Math.ceil(time.by / 1000) * 1000)) }),
     what,
-    // Bytes that are no text, in Base64.
-    ...(isUtf8(key) ? { key: text } : { keyBytes: key.toString('base64') }),
+    ...toTextField('key', key),
     ...change,
     ...(what === 'put' ? { bytes } : {}),
     ...(diff && { ...(diff.author !== undefined && { author: diff.author }), diff: diff.lines }),

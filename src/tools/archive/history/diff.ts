@@ -6,6 +6,7 @@
 import type { KubernetesObject } from '../../../archives/kubernetes/object-json.ts';
 import type { StoredObject } from '../../../archives/kubernetes/stored-object.ts';
 import { type ListedKey, mapKeysAt } from '../../../archives/state/records-at.ts';
+import { toTextField } from '../change-lines.ts';
 import { UsageError } from '../flag-table.ts';
 import type { DiffCommand } from '../history-flags.ts';
 import type { Terminal } from '../terminal.ts';
@@ -23,7 +24,6 @@ import {
   formatState,
   nameObject,
   type ObjectName,
-  toTextField,
 } from './shown-value.ts';
 import { type ComparedValue, formatBothValues } from './value-lines.ts';
 

@@ -9,6 +9,7 @@ import {
   readKeysAt,
   type StoredKey,
 } from '../../../archives/state/records-at.ts';
+import { toTextField } from '../change-lines.ts';
 import { UsageError } from '../flag-table.ts';
 import type { GetCommand, Printing } from '../history-flags.ts';
 import type { Terminal } from '../terminal.ts';
@@ -28,7 +29,6 @@ import {
   hideSecret,
   isSecret,
   nameObject,
-  toTextField,
   toValueFields,
 } from './shown-value.ts';
 

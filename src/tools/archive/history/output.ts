@@ -2,7 +2,7 @@
 
 import { formatJson } from '../../../archives/kubernetes/object-json.ts';
 import { formatYaml } from '../../../archives/kubernetes/object-yaml.ts';
-import { escapeBytes, escapeControls } from '../change-lines.ts';
+import { escapeBytes, escapeControls, escapeInJson } from '../change-lines.ts';
 import type { Terminal } from '../terminal.ts';
 
 /** Longer cells shift what follows them. */
@@ -31,15 +31,6 @@ export function printTable(io: Terminal, head: readonly string[], rows: readonly
         .join(''),
     );
 }
-
-/** JSON escapes only the first 32 control characters. The test for ASCII is the quicker one, so it comes first. */
-export const escapeInJson = (json: string): string =>
-  json.replace(/[^\n -~](?<=\p{C})/gu, (character) =>
-    character
-      .split('')
-      .map((unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`)
-      .join(''),
-  );
 
 type DataForm = 'yaml' | 'json';
 

@@ -1,10 +1,9 @@
 /** What `get` and `diff` show of a key and its value. */
-import { isUtf8 } from 'node:buffer';
 import type { FoundKubernetes } from '../../../archives/kubernetes/find-object.ts';
 import { fieldAt, isJsonObject, type KubernetesObject } from '../../../archives/kubernetes/object-json.ts';
 import { kindOfKey, parseObjectKey } from '../../../archives/kubernetes/object-keys.ts';
 import type { StoredObject } from '../../../archives/kubernetes/stored-object.ts';
-import { keyText } from '../change-lines.ts';
+import { keyText, toTextField } from '../change-lines.ts';
 
 export interface ObjectName {
   readonly kind: string;
@@ -49,11 +48,6 @@ export function formatState(stored: StoredObject): string {
     case 'other':
       return 'not an object';
   }
-}
-
-/** Text as the field `name`, and other bytes in Base64 as `nameBytes`. */
-export function toTextField(name: string, bytes: Buffer): Record<string, string> {
-  return isUtf8(bytes) ? { [name]: bytes.toString() } : { [`${name}Bytes`]: bytes.toString('base64') };
 }
 
 const secretFields = ['data', 'stringData'];

@@ -7,7 +7,7 @@ import { findCleaningObstacle, LAST_APPLIED, withoutUpkeep } from '../../../arch
 import { fieldAt, formatJson, isJsonObject, type KubernetesObject } from '../../../archives/kubernetes/object-json.ts';
 import { type ObjectKey, pluralOfKey } from '../../../archives/kubernetes/object-keys.ts';
 import type { DecodedObject } from '../../../archives/kubernetes/stored-object.ts';
-import { escapeInJson } from './output.ts';
+import { escapeInJson } from '../change-lines.ts';
 import { isSecret } from './shown-value.ts';
 import { formatCommand, toFlags } from './typed-command.ts';
 

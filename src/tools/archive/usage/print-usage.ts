@@ -1,5 +1,5 @@
 /** `raftsman archive usage`: what fills the database of an archive, a store or running members. */
-import { escapeJson } from '../change-lines.ts';
+import { escapeInJson } from '../change-lines.ts';
 import { describePast } from '../history/looking.ts';
 import { withSource } from '../history/open-source.ts';
 import type { UsageCommand } from '../history-flags.ts';
@@ -14,7 +14,7 @@ export const printUsage = (command: UsageCommand, io: Terminal, signal: AbortSig
     if (command.source.kind === 'cluster') noteTo(io)(`reading ${describePast(past)}`);
     const usage = await measureUsage(past.history, { revision: past.revision, prefix: command.prefix, signal });
     const text = command.json
-      ? escapeJson(JSON.stringify(toUsageData(usage), null, 2))
+      ? escapeInJson(JSON.stringify(toUsageData(usage), null, 2))
       : formatUsage(usage, io.columns ?? 100, past.plan?.changes !== undefined).join('\n');
     io.stdout(`${text}\n`);
   });

@@ -1,7 +1,6 @@
 /** How both command lines print what fills a database: one screen for people, or data for programs. */
-import { isUtf8 } from 'node:buffer';
 import { counted, formatSize } from '../../../operator/resources/words/units.ts';
-import { keyText } from '../change-lines.ts';
+import { keyText, toTextField } from '../change-lines.ts';
 import type { Breakdown, Usage } from './measure-usage.ts';
 import { addUp, type Counts, measureBytes, type Share } from './shares.ts';
 
@@ -92,13 +91,11 @@ function drawBar(part: Counts, total: Counts): string {
 }
 
 export function toUsageData({ kinds, namespaces, prefixes, largestKeys, mostWrittenKeys, ...facts }: Usage): object {
-  const toData = (share: Share) => {
-    const bytes = Buffer.from(share.name, 'latin1');
-    const name = bytes.toString();
-    // Bytes that are no text, in Base64.
-    const named = isUtf8(bytes) ? { name } : { nameBytes: bytes.toString('base64') };
-    return { ...named, isDirect: share.isDirect, ...addUp([share]) };
-  };
+  const toData = (share: Share) => ({
+    ...toTextField('name', Buffer.from(share.name, 'latin1')),
+    isDirect: share.isDirect,
+    ...addUp([share]),
+  });
   const toTable = ({ largest, others }: Breakdown) => ({ largest: largest.map(toData), others });
   return {
     ...facts,

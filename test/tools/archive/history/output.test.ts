@@ -1,5 +1,6 @@
 import { expect, test } from '@jest/globals';
-import { escapeInJson, printItems } from '../../../../src/tools/archive/history/output.ts';
+import { escapeInJson } from '../../../../src/tools/archive/change-lines.ts';
+import { printItems } from '../../../../src/tools/archive/history/output.ts';
 
 test('a long list waits for its reader, so that it does not pile up in memory', async () => {
   const items = Array.from({ length: 2_000 }, (_, n) => ({ n, text: 'x'.repeat(1_000) }));
