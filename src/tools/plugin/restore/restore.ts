@@ -4,7 +4,6 @@ import {
   type AnyCluster,
   awaitsData,
   clusterNamePattern,
-  engineTypeOf,
   hasDamagedData,
   hasLostAllData,
   isExternal,
@@ -12,7 +11,6 @@ import {
   productOf,
 } from '../../../api/cluster.ts';
 import { type EngineType, engineTypes } from '../../../api/engine.ts';
-import { isProduct } from '../../../api/external.ts';
 import { raftRestore, raftSnapshot } from '../../../api/kinds.ts';
 import { type RaftRestore, targetName } from '../../../api/restore.ts';
 import { quoteWord } from '../../../base/quote-word.ts';
@@ -27,7 +25,6 @@ import { holdsData } from '../../../operator/resources/replacement/kept-aside.ts
 import { REBUILD } from '../../../operator/resources/replacement/question.ts';
 import { hadNoData } from '../../../operator/resources/replacement/restore-state.ts';
 import { describeUndo } from '../../../operator/resources/replacement/undo-words.ts';
-import { notFound } from '../../../operator/resources/words/not-found.ts';
 import { formatTime } from '../../archive/time-zones.ts';
 import { askToGoOn, describeTime, type Fact, tellFacts } from '../consent.ts';
 import { parseChoice, UsageError } from '../flags/flag.ts';
@@ -39,11 +36,9 @@ import { awaitedValue, describeQuestion, follow, manifestOf, printManifest, repo
 import { Failure, type Session } from '../session.ts';
 import { describeAffected, hasAdvice, tellAffected } from './affected-clients.ts';
 import { fitToAuthor } from './author-rights.ts';
-import { otherNamespace, planClone } from './clone.ts';
-import { copyInherited, copySpec, type PlannedCluster } from './copy-spec.ts';
+import { otherNamespace, planNewCluster } from './clone.ts';
 import { describeEffects } from './describe-effects.ts';
 import { lookUpMoment } from './moment-preview.ts';
-import { changeEngine } from './other-engine.ts';
 import { resumePutBack } from './put-back.ts';
 import { findKeysToUndo, parseKeys, restoreKeys, undoKeys } from './restore-keys.ts';
 import { type DescribedSource, findSource } from './restore-source.ts';
@@ -86,7 +81,7 @@ async function restoreAll(session: Session, order: Order): Promise<void> {
   const isRebuild = !isNew && hasLostAllData(cluster);
   const hasNoData = isRebuild || (!isNew && awaitsData(cluster));
   if (!isNew) expectReplaceable(cluster, flags);
-  const copy = isNew ? await planNewCluster(session, name, cluster, moment) : undefined;
+  const copy = isNew ? await planNewCluster(session, order, checkNewCluster(flags)) : undefined;
   const { 'restore-users': restoreUsers, replicas } = flags;
   const target = copy
     ? {
@@ -294,45 +289,6 @@ function checkNewCluster({ into, size, replicas, engine }: PluginFlags): EngineT
   if (replicas !== undefined && !/^[1-9]$/.test(replicas))
     throw new UsageError(`--replicas is "${replicas}": use a number of members from 1 to 9`);
   return parseChoice('engine', engine, engineTypes);
-}
-
-/** Like the old one, as far as that is known. */
-async function planNewCluster(
-  session: Session,
-  name: string,
-  cluster: AnyCluster | undefined,
-  moment: MomentOrUndo,
-): Promise<PlannedCluster> {
-  const { into = name, size } = session.flags;
-  const engine = checkNewCluster(session.flags);
-  const from = otherNamespace(session);
-  if (from !== undefined) return planClone(session, { namespace: from, name }, engine);
-  if (cluster && !isExternal(cluster)) {
-    const { spec, leftOut } = copySpec(cluster, into);
-    const storage = { ...spec.storage, size: size ?? spec.storage.size };
-    const changed = changeEngine(spec.engine, engine);
-    return {
-      spec: { ...spec, storage, engine: changed.engine },
-      leftOut: [...leftOut, ...changed.leftOut],
-      isOtherEngine: changed.engine.type !== spec.engine.type,
-    };
-  }
-  const snapshots = (await session.visible(raftSnapshot)).filter(({ metadata, spec }) =>
-    'snapshot' in moment ? metadata.name === moment.snapshot : spec.clusterName === name,
-  );
-  const archived = snapshots.findLast(({ status }) => status?.engine)?.status?.engine;
-  const product = productOf(cluster) ?? (isProduct(archived) ? archived : undefined);
-  if (product)
-    throw new Failure(
-      `Raftsman cannot create a cluster of ${product}: start the servers, create a RaftCluster with spec.external for them, and restore into that`,
-    );
-  if (size === undefined) {
-    const why = cluster ? `${name} is external` : notFound('RaftCluster', session.ref(name), await session.clusters());
-    throw new Failure(`${why}. To create ${into} with the data, say how large its volumes are: --size 10Gi`);
-  }
-  const type = engine ?? engineTypeOf(cluster) ?? archived;
-  const { spec, leftOut } = copyInherited(cluster?.spec);
-  return { spec: { ...spec, ...(type === undefined ? {} : { engine: { type } }), storage: { size } }, leftOut };
 }
 
 function undoOf(session: Session, cluster: AnyCluster | undefined, named: string | undefined): DescribedSource {
