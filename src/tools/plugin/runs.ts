@@ -85,6 +85,8 @@ export function awaitedValue(run: RaftRestore | RaftRecovery): string | undefine
   return value === run.spec.acknowledge ? undefined : value;
 }
 
+export const isAsking = (run: RaftRestore | RaftRecovery): boolean => awaitedValue(run) !== undefined;
+
 /** Looks at an object again and again, until `isDone`. The object goes on if the user stops waiting. */
 export async function follow<T extends Run>(
   { client, screen, signal }: Session,

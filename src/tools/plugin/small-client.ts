@@ -6,6 +6,7 @@ import { readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { nearest } from '../../base/did-you-mean.ts';
 import { flagFault } from '../../base/flag-errors.ts';
+import { rangeOf } from '../../engines/count-keys.ts';
 import { EtcdClient } from '../../etcd/client.ts';
 import { EtcdError } from '../../etcd/errors.ts';
 import { Failure } from './session.ts';
@@ -76,7 +77,7 @@ async function carryOut(
   if (first === undefined || more.length > 0 || (flags.prefix && second !== undefined))
     throw unknown('these words are not understood');
   const range = flags.prefix
-    ? prefixed(Buffer.from(first))
+    ? rangeOf({ prefix: first })
     : { key: Buffer.from(first), rangeEnd: Buffer.from(second ?? '') };
   if (verb === 'get') {
     let [revision = 0, left = 0] = [flags.rev, flags.limit].map((text) => Number(text ?? 0));
@@ -120,10 +121,4 @@ async function carryOut(
       ].join(', '),
     );
   } else throw unknown(`"${words.join(' ')}" is not known`);
-}
-
-/** UTF-8 has no byte 0xff, so the last byte can always be raised. */
-function prefixed(key: Buffer<ArrayBuffer>) {
-  if (key.length === 0) return { key: Buffer.of(0), rangeEnd: Buffer.of(0) };
-  return { key, rangeEnd: Buffer.concat([key.subarray(0, -1), Buffer.of(key.at(-1)! + 1)]) };
 }

@@ -65,13 +65,7 @@ function selectGroup(group: readonly Typable[]): KeySelection {
 
 /** By the character after their common prefix. */
 function splitGroup(group: readonly Typable[], prefix: string): Typable[][] {
-  const parts = new Map<number | undefined, Typable[]>();
-  for (const key of group) {
-    const character = key.text.codePointAt(prefix.length);
-    if (!parts.has(character)) parts.set(character, []);
-    parts.get(character)!.push(key);
-  }
-  return [...parts.values()];
+  return [...Map.groupBy(group, ({ text }) => text.codePointAt(prefix.length)).values()];
 }
 
 /**

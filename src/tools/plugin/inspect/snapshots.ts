@@ -73,15 +73,8 @@ export async function snapshots(session: Session, { words: [name], flags }: Plug
   );
 }
 
-function groupByCluster(all: readonly RaftSnapshot[]): Map<string, RaftSnapshot[]> {
-  const byCluster = new Map<string, RaftSnapshot[]>();
-  for (const snapshot of all) {
-    const key = keyBeside(snapshot, snapshot.spec.clusterName);
-    if (!byCluster.has(key)) byCluster.set(key, []);
-    byCluster.get(key)!.push(snapshot);
-  }
-  return byCluster;
-}
+const groupByCluster = (all: readonly RaftSnapshot[]): Map<string, RaftSnapshot[]> =>
+  Map.groupBy(all, (snapshot) => keyBeside(snapshot, snapshot.spec.clusterName));
 
 function listRows(all: readonly RaftSnapshot[], clusters: readonly AnyCluster[]): Row[] {
   const living = new Map(clusters.map((cluster) => [keyOf(cluster), cluster]));

@@ -24,7 +24,7 @@ import { askToGoOn, describeTime, type Fact, tellFacts } from '../consent.ts';
 import { UsageError } from '../flags/flag.ts';
 import { formatHistoryFlags } from '../flags/plugin-flags.ts';
 import { expectRights, explainLeftOver } from '../rights.ts';
-import { awaitedValue, follow, report } from '../runs.ts';
+import { awaitedValue, follow, isAsking, report } from '../runs.ts';
 import { explained } from '../screen.ts';
 import { Failure, type Session } from '../session.ts';
 import { describeAffected, hasAdvice, tellAffected } from './affected-clients.ts';
@@ -52,8 +52,6 @@ export async function findWritableCluster(session: Session, name: string): Promi
     );
   return cluster;
 }
-
-const asks = (run: RaftRestore) => awaitedValue(run) !== undefined;
 
 /** Resolves when the RaftRestore asks, or has ended. It has written nothing by then. */
 export async function requestPreview(session: Session, manifest: RaftRestore): Promise<Live<RaftRestore>> {
@@ -94,7 +92,7 @@ async function followPutBack(session: Session, run: Live<RaftRestore>): Promise<
     const notices = new Set(run.spec.target.objects ? [firstRefusal, refusedJob] : []);
     const findDue = (restore: RaftRestore) => [...notices].find(({ isDue }) => isDue(restore));
     for (let seen = run; ;) {
-      seen = await follow(session, raftRestore, seen, (restore) => asks(restore) || findDue(restore) !== undefined);
+      seen = await follow(session, raftRestore, seen, (restore) => isAsking(restore) || findDue(restore) !== undefined);
       const due = findDue(seen);
       if (due === undefined) return seen;
       notices.delete(due);

@@ -7,10 +7,8 @@ import { outcomeOf } from '../../../operator/health/rows.ts';
 import { describeTime, type Fact, tellFacts } from '../consent.ts';
 import type { PluginCommand } from '../flags/plugin-flags.ts';
 import { expectRights } from '../rights.ts';
-import { awaitedValue, describeQuestion, follow, manifestOf, printManifest, report } from '../runs.ts';
+import { describeQuestion, follow, isAsking, manifestOf, printManifest, report } from '../runs.ts';
 import { Failure, type Session } from '../session.ts';
-
-const asks = (recovery: RaftRecovery) => awaitedValue(recovery) !== undefined;
 
 export async function recover(session: Session, { words: [clusterName = ''], flags }: PluginCommand): Promise<void> {
   const { client } = session;
@@ -32,7 +30,7 @@ export async function recover(session: Session, { words: [clusterName = ''], fla
     answered = recovery;
     return client.patch(raftRecovery, session.ref(recovery.metadata.name), { spec });
   };
-  if (flags['no-wait'] && flags.acknowledge !== undefined && asks(recovery)) {
+  if (flags['no-wait'] && flags.acknowledge !== undefined && isAsking(recovery)) {
     recovery = await answer();
     // Its message is still the question.
     if (!flags.output) return session.screen.print([`RaftRecovery ${recovery.metadata.name}: accepted`]);
@@ -42,9 +40,9 @@ export async function recover(session: Session, { words: [clusterName = ''], fla
       session,
       raftRecovery,
       recovery,
-      (current) => asks(current) || current.status?.state === 'Growing',
+      (current) => isAsking(current) || current.status?.state === 'Growing',
     );
-    if (!asks(recovery)) break;
+    if (!isAsking(recovery)) break;
     recovery = await answer();
   }
   report(session, recovery);

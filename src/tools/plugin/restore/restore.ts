@@ -32,7 +32,7 @@ import { type MomentOrUndo, momentIn, type PastMoment } from '../flags/moment-wo
 import { formatHistoryFlags, type PluginCommand, type PluginFlags, refuseClusterId } from '../flags/plugin-flags.ts';
 import { readKeyCount } from '../member-metrics.ts';
 import { expectRights, explainLeftOver } from '../rights.ts';
-import { awaitedValue, describeQuestion, follow, manifestOf, printManifest, report } from '../runs.ts';
+import { awaitedValue, describeQuestion, follow, isAsking, manifestOf, printManifest, report } from '../runs.ts';
 import { Failure, type Session } from '../session.ts';
 import { describeAffected, hasAdvice, tellAffected } from './affected-clients.ts';
 import { fitToAuthor } from './author-rights.ts';
@@ -175,10 +175,9 @@ async function followToEnd(
   facts: readonly Fact[],
   isRebuild: boolean,
 ): Promise<Live<RaftRestore>> {
-  const asks = (current: RaftRestore) => awaitedValue(current) !== undefined;
-  let run = await follow(session, raftRestore, created, asks);
+  let run = await follow(session, raftRestore, created, isAsking);
   while (outcomeOf(run) === 'Running')
-    run = await follow(session, raftRestore, await passOnConsent(session, run, facts, isRebuild), asks);
+    run = await follow(session, raftRestore, await passOnConsent(session, run, facts, isRebuild), isAsking);
   return run;
 }
 
