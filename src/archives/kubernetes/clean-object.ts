@@ -1,7 +1,15 @@
 /** Makes a manifest of a stored object, for `kubectl apply`: without what the cluster has given to this one object. */
 import { ArchiveError } from '../format/types.ts';
 import { coveredVersions, isUnserved } from './kind-table.ts';
-import { fieldAt, isJsonObject, type Json, type JsonObject, type KubernetesObject, parseJson } from './object-json.ts';
+import {
+  fieldAt,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  type KubernetesObject,
+  listAt,
+  parseJson,
+} from './object-json.ts';
 import type { DecodedObject } from './stored-object.ts';
 
 const givenMetadata = [
@@ -137,9 +145,4 @@ export function findCleaningObstacle(decoded: DecodedObject): string | undefined
 
 function drop(from: Json | undefined, ...names: readonly string[]): void {
   if (isJsonObject(from)) for (const name of names) delete from[name];
-}
-
-function listAt(value: Json | undefined, name: string): Json[] {
-  const list = fieldAt(value, name);
-  return Array.isArray(list) ? list : [];
 }

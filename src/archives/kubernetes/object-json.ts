@@ -49,6 +49,12 @@ export const fieldAt = (value: unknown, ...path: readonly string[]): Json | unde
     value as Json | undefined,
   );
 
+/** Empty if there is no list at this path. */
+export function listAt(value: unknown, ...path: string[]): Json[] {
+  const list = fieldAt(value, ...path);
+  return Array.isArray(list) ? list : [];
+}
+
 /** Keeps large integers exact. */
 export function parseJson(text: string): Json {
   if (!/\d{16}/.test(text)) return JSON.parse(text);

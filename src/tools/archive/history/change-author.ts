@@ -6,6 +6,7 @@ import {
   isJsonObject,
   type JsonObject,
   type KubernetesObject,
+  listAt,
   parseJson,
 } from '../../../archives/kubernetes/object-json.ts';
 
@@ -55,10 +56,8 @@ export function listOverruled(before: KubernetesObject, after: KubernetesObject,
     .map((entry) => String(entry['manager']));
 }
 
-function listEntries(object: KubernetesObject | undefined): JsonObject[] {
-  const entries = object?.metadata['managedFields'];
-  return Array.isArray(entries) ? entries.filter(isJsonObject) : [];
-}
+const listEntries = (object: KubernetesObject | undefined): JsonObject[] =>
+  listAt(object, 'metadata', 'managedFields').filter(isJsonObject);
 
 const identify = (entry: JsonObject): string =>
   JSON.stringify(['manager', 'operation', 'subresource', 'apiVersion'].map((field) => entry[field] ?? ''));

@@ -1,9 +1,9 @@
 /** Completes a ClusterConfiguration with what users have added to a node's manifests by hand. */
-import { fieldAt, isJsonObject, type Json, type JsonObject } from '../../../archives/kubernetes/object-json.ts';
+import { fieldAt, isJsonObject, type Json, type JsonObject, listAt } from '../../../archives/kubernetes/object-json.ts';
 import { flagsOfMachine, isOwnVolume, listDefaults } from './kubeadm-defaults.ts';
 import { hostOf } from './old-members.ts';
 import type { ControlPlaneNode } from './read-backup.ts';
-import { type Flag, listAt, type Mount, type PodName, type Program, podNames, textAt } from './static-pods.ts';
+import { type Flag, type Mount, type PodName, type Program, podNames, textAt } from './static-pods.ts';
 
 const sections: Readonly<Record<PodName, readonly string[]>> = {
   etcd: ['etcd', 'local'],

@@ -1,7 +1,7 @@
 /** What a backup says about the kubeadm cluster that it is of. */
 import { isIP } from 'node:net';
 import type { Decryption } from '../../../archives/kubernetes/decryption.ts';
-import { isJsonObject, type JsonObject } from '../../../archives/kubernetes/object-json.ts';
+import { isJsonObject, type JsonObject, listAt } from '../../../archives/kubernetes/object-json.ts';
 import { findEtcdPrefixes, isLandmarkKey } from '../../../archives/kubernetes/object-keys.ts';
 import { decodeObject } from '../../../archives/kubernetes/stored-object.ts';
 import { readKeysAt } from '../../../archives/state/records-at.ts';
@@ -9,16 +9,7 @@ import { parseYaml } from '../../../base/saved-yaml.ts';
 import type { HistoryAtMoment } from '../history/open-source.ts';
 import { KubeadmError } from './kubeadm-error.ts';
 import { hostOf } from './old-members.ts';
-import {
-  listAt,
-  type Mount,
-  type PodName,
-  type Program,
-  podNames,
-  readMounts,
-  readProgram,
-  textAt,
-} from './static-pods.ts';
+import { type Mount, type PodName, type Program, podNames, readMounts, readProgram, textAt } from './static-pods.ts';
 
 export interface KubeadmBackup {
   /** With a slash at both ends. */

@@ -5,7 +5,7 @@
 import { existsSync } from 'node:fs';
 import { readdir, readFile, rename, rmdir } from 'node:fs/promises';
 import { join, relative } from 'node:path';
-import { fieldAt, type Json } from '../../../archives/kubernetes/object-json.ts';
+import { fieldAt, listAt } from '../../../archives/kubernetes/object-json.ts';
 import { makeFolder, syncFolder } from '../../../base/durable-files.ts';
 import { parseYaml, readSavedFile } from '../../../base/saved-yaml.ts';
 import { KUBERNETES_FOLDER } from '../kubeadm-flags.ts';
@@ -51,11 +51,6 @@ export function inCopy(kubernetesFolder: string, path: string): string {
   const inside = relative(KUBERNETES_FOLDER, path);
   return inside.startsWith('..') ? path : join(kubernetesFolder, inside);
 }
-
-export const listAt = (value: unknown, ...path: string[]): Json[] => {
-  const list = fieldAt(value, ...path);
-  return Array.isArray(list) ? list : [];
-};
 
 export const textAt = (value: unknown, ...path: string[]): string | undefined => {
   const text = fieldAt(value, ...path);
