@@ -13,10 +13,8 @@ import { classifyValue } from '../../../archives/kubernetes/kubernetes-value.ts'
 import { crdResource, namespaceResource } from '../../../archives/kubernetes/object-keys.ts';
 import { type FoundRevision, findRevision } from '../../../archives/moments/find-moment.ts';
 import { findDeletions } from '../../../archives/moments/key-deletions.ts';
-import { isBadArchive } from '../../../archives/moments/newest-first.ts';
-import { openMoment } from '../../../archives/moments/open-moment.ts';
-import { extendPlan } from '../../../archives/moments/plan-span.ts';
-import { tryPlans } from '../../../archives/moments/try-plans.ts';
+import { openAmongArchives } from '../../../archives/moments/open-archives.ts';
+import { type MomentOptions, type OpenedPlan, openMoment } from '../../../archives/moments/open-moment.ts';
 import {
   type HistoryOptions,
   type MomentPlan,
@@ -55,7 +53,7 @@ export async function openSource(request: SourceRequest): Promise<PutBackSource>
     return inStore(job, 'source', (work) =>
       openNamed(request, work, { objects: [archive.key], changes: archive.changes }),
     );
-  if (prefix !== undefined) return inStore(job, 'source', (work) => openAmongArchives(request, work, prefix));
+  if (prefix !== undefined) return inStore(job, 'source', (work) => openByPrefix(request, work, prefix));
   try {
     return await openMomentInMembers(job, async (history, times, moment, signal) =>
       findRevision(history, times, await resolveName(moment, history, request, expectDeleted), signal),
@@ -87,92 +85,60 @@ function toOptions({ keys, signal, tracker }: ArchiveWork): HistoryOptions {
   };
 }
 
-async function openNamed(request: SourceRequest, work: ArchiveWork, plan: MomentPlan): Promise<PutBackSource> {
+function openNamed(request: SourceRequest, work: ArchiveWork, plan: MomentPlan): Promise<PutBackSource> {
+  const { store, signal } = work;
   const [key] = plan.objects;
-  const { moment = { kind: 'last' } } = request.job.request;
-  const source = await openPlan(request, work, plan, moment).catch(async (error: unknown) => {
-    throw await withNearKeys(error, work.store, key, work.signal);
+  return openStored(request, work, async (moment, options) => {
+    const opened = await openMoment(store, plan, moment, options).catch(async (error: unknown) => {
+      throw await withNearKeys(error, store, key, signal);
+    });
+    return { ...opened, notes: [...(opened.notes ?? []), ...(await readWarnings(store, key, { signal }))] };
   });
-  if (source instanceof Error) throw source;
-  const warnings = await readWarnings(work.store, key, { signal: work.signal });
-  return warnings.length === 0 ? source : { ...source, notes: [...(source.notes ?? []), ...warnings] };
 }
 
-async function openAmongArchives(request: SourceRequest, work: ArchiveWork, prefix: string): Promise<PutBackSource> {
-  const { hints, moment: wanted = { kind: 'last' } } = request.job.request;
-  const archives = { ...work, prefix, ...hints };
-  const { found, refusals, warnings } = await tryPlans(archives, wanted, async (plan, moment) => {
-    const end = findDeletionsEnd(request.selection.objects);
-    const longer = end && (await extendPlan(work.store, prefix, plan, end, work));
-    const source = await openPlan(request, work, plan, moment);
-    if (!longer || source instanceof Error) return source;
-    // Each history takes as much temporary space as the cluster has data.
-    await source.close();
-    const reopen = async (tried: MomentPlan, ...notes: string[]) => {
-      const opened = await openPlan(
-        request,
-        work,
-        tried,
-        { kind: 'revision', revision: source.revision },
-        'time' in end ? { kind: 'time', ...end } : undefined,
-      );
-      return opened instanceof Error ? opened : { ...opened, notes: [...(source.notes ?? []), ...notes] };
-    };
-    return reopen(longer).catch((error) => (isBadArchive(error) ? reopen(plan, error.message) : Promise.reject(error)));
-  });
-  if (found instanceof Error) throw found;
-  return { ...found, notes: [...(found.notes ?? []), ...refusals, ...warnings] };
+function openByPrefix(request: SourceRequest, work: ArchiveWork, prefix: string): Promise<PutBackSource> {
+  const archives = { ...work, prefix, ...request.job.request.hints };
+  const end = findDeletionsEnd(request.selection.objects);
+  return openStored(request, work, (moment, options) => openAmongArchives({ ...archives, ...options }, moment, end));
 }
 
-/** Throws if this archive lacks the moment. Returns the error instead if no older archive can have it either. */
-async function openPlan(
+async function openStored(
   request: SourceRequest,
   work: ArchiveWork,
-  plan: MomentPlan,
-  typed: Moment,
-  timesFor = typed,
-): Promise<PutBackSource | ArchiveError> {
+  open: (moment: Moment, options: MomentOptions) => Promise<OpenedPlan & FoundRevision>,
+): Promise<PutBackSource> {
+  const { moment = { kind: 'last' }, times: seen } = request.job.request;
+  const { objects } = request.selection;
+  const also = objects && (findDeletionsEnd(objects) ? 'laterChanges' : 'deletions');
+  const find = (opened: OpenedPlan, wanted: Moment) => findInArchive(request, opened, wanted);
+  let opened: (OpenedPlan & FoundRevision) | undefined;
+  try {
+    opened = await open(moment, { ...toOptions(work), seen: decodeTimes(seen), also, find });
+    const { plan, summary, history, revision } = opened;
+    const changes = await findApplied(opened, also === 'laterChanges' ? history.newest : revision, work.signal);
+    return { ...opened, archive: { key: plan.objects[0], checksum: summary.checksum, ...(changes && { changes }) } };
+  } catch (error) {
+    await opened?.close();
+    throw error instanceof LaterDeletion ? momentMissing(error.message) : error;
+  }
+}
+
+/** No older archive can have that deletion either. This is no ArchiveError, so it ends the search. */
+class LaterDeletion extends Error {}
+
+async function findInArchive(request: SourceRequest, opened: OpenedPlan, typed: Moment): Promise<FoundRevision> {
   const { job, live } = request;
-  const { signal } = job;
-  const [key] = plan.objects;
-  let refusal: ArchiveError | undefined;
-  const resolve = async ({ history, summary, changes }: OpenedHistory): Promise<Moment> => {
-    expectArchive(summary, { checksum: job.request.archive?.checksum });
-    const moment = await resolveName(typed, history, request);
-    if (moment.kind !== 'beforeDeletion' || !(await isDeletedSince(moment.key, history, live, signal))) return moment;
-    refusal = momentMissing(
+  const { history, times, summary, changes } = opened;
+  const [key] = opened.plan.objects;
+  expectArchive(summary, { checksum: job.request.archive?.checksum });
+  const moment = await resolveName(typed, history, request);
+  if (moment.kind === 'beforeDeletion' && (await isDeletedSince(moment.key, history, live, job.signal)))
+    throw new LaterDeletion(
       changes
         ? `key ${JSON.stringify(moment.key)} was deleted after revision ${history.newest}, where the archived changes behind "${key}" end. Name that revision, or use the members' old revisions`
         : `key ${JSON.stringify(moment.key)} was deleted after the archive "${key}" was taken, so no archive has that deletion. Name the last moment of that archive, revision ${history.newest}, or use the members' old revisions`,
     );
-    throw refusal;
-  };
-  const { objects } = request.selection;
-  const also = objects && (findDeletionsEnd(objects) ? 'laterChanges' : 'deletions');
-  let opened: (OpenedHistory & FoundRevision) | undefined;
-  try {
-    opened = await openMoment(work.store, plan, typed, {
-      ...toOptions(work),
-      timesFor,
-      seen: decodeTimes(job.request.times),
-      also,
-      resolve,
-    });
-    const { history, times, close, revision, notes, summary } = opened;
-    const changes = await findApplied(opened, also === 'laterChanges' ? history.newest : revision, signal);
-    return {
-      revision,
-      notes,
-      history,
-      times,
-      close,
-      archive: { key, checksum: summary.checksum, ...(changes && { changes }) },
-    };
-  } catch (error) {
-    await opened?.close();
-    if (refusal) return refusal;
-    throw error;
-  }
+  return findRevision(history, times, moment, job.signal);
 }
 
 /** If so, a deletion in this history is an earlier one than the user means. */
