@@ -179,6 +179,18 @@ test('put-back brings back keys that only the archived changes have, from the mo
   );
 });
 
+test('put-back ends its search at once for a key that was deleted after the last archived change', async () => {
+  await client.deleteRange({ key: Buffer.from('/last') });
+  const wanted = { selection: { keys: { names: ['/last'] } }, moment: beforeDeletion('/last') };
+  const { outcome } = await followed.job({ verb: 'put-back', endpoints: [member.url], prefix, ...wanted });
+  expect(outcome).toMatchObject({
+    error: {
+      code: 'ARCHIVE_MOMENT_MISSING',
+      message: expect.stringMatching(/^key "\/last" was deleted after revision 8/),
+    },
+  });
+});
+
 describe('fetch', () => {
   async function fetch(job: StoreJob, ...flags: string[]) {
     const disk = newFolder();
