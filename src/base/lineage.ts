@@ -1,3 +1,4 @@
+import { parseFields } from './parse-json.ts';
 /**
  * A lineage is the history that a member's data are of. Each cluster begins with lineage 1. The number grows by one
  * whenever other data take the place of a cluster's data, and no number is used twice. Members of two lineages have
@@ -121,7 +122,7 @@ export interface KeepAside {
 
 /** Undefined if the text is no such record. */
 export function keepAsideFrom(text: string): KeepAside | undefined {
-  const { below, keep } = objectIn(text);
+  const { below, keep } = parseFields(text);
   const isList = Array.isArray(keep) && keep.every((each) => isCount(each, 1));
   return isCount(below, 0) && isList ? { below, keep } : undefined;
 }
@@ -137,7 +138,7 @@ export const shutId = '73687574';
  * do not matter.
  */
 export function lineageFrom(text: string): Lineage | undefined {
-  const record = objectIn(text);
+  const record = parseFields(text);
   const { number, revision, index, members, origin } = record;
   if (!isCount(number, 2) || !isOptional(revision, isRevision) || !isOptional(members, areNames)) return undefined;
   if (!isOptional(index, isRevision)) return undefined;
@@ -300,7 +301,7 @@ export function volumeReportIn(message: string | undefined): VolumeReport | unde
 
 /** Reads a report as JSON. Fields that this version does not know do not matter. */
 export function volumeReportFrom(text: string): VolumeReport | undefined {
-  const { freeBytes, presentBytes, aside: listed, begunWith: begun, ...more } = objectIn(text);
+  const { freeBytes, presentBytes, aside: listed, begunWith: begun, ...more } = parseFields(text);
   const { versions, maxHeapBytes, heapBytesPerKey, hashedShare } = more;
   if (!isCount(freeBytes, 0) || !isCount(presentBytes, 0) || !Array.isArray(listed)) return undefined;
   const aside = listed
@@ -360,16 +361,6 @@ export const beginnersTokenOf = (token: string, { endsLeases, salt }: Lineage): 
 /** Undoes `tokenOf`. */
 export const firstTokenOf = (token: string, lineage: Pick<Lineage, 'number'> | undefined): string =>
   lineage === undefined ? token : token.replace(new RegExp(`/${lineage.number}$`), '');
-
-function objectIn(text: string): Readonly<Record<string, unknown>> {
-  // Most clusters have no such records, and an exception is slow.
-  if (text === '') return {};
-  try {
-    return fieldsOf(JSON.parse(text));
-  } catch {
-    return {};
-  }
-}
 
 const fieldsOf = (value: unknown) =>
   (typeof value === 'object' && value !== null ? value : {}) as Readonly<Record<string, unknown>>;

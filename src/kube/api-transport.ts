@@ -3,6 +3,7 @@ import http, { type IncomingMessage } from 'node:http';
 import https from 'node:https';
 import { type Clock, pause } from '../base/clock.ts';
 import { ClockDifference } from '../base/clock-difference.ts';
+import { parseFields } from '../base/parse-json.ts';
 import { version } from '../base/version.ts';
 import type { Credentials, KubeConnection } from './contract.ts';
 import { ApiError, type Status, TransportError } from './errors.ts';
@@ -225,13 +226,8 @@ async function readAll(call: ApiCall, response: IncomingMessage, clock: Clock): 
 
 async function failure(call: ApiCall, response: IncomingMessage, clock: Clock): Promise<ApiError> {
   const text = await readAll(call, response, clock).catch(() => '');
-  let body: Status;
-  try {
-    const parsed = JSON.parse(text) as Status | null;
-    body = parsed?.kind === 'Status' ? parsed : { message: text.slice(0, 200) };
-  } catch {
-    body = { message: text.slice(0, 200).trim() };
-  }
+  const parsed: Status = parseFields(text);
+  const body = parsed.kind === 'Status' ? parsed : { message: text.slice(0, 200).trim() };
   return new ApiError(
     describe(call),
     response.statusCode ?? 0,

@@ -1,4 +1,5 @@
 /** A kubeconfig's `auth-provider`, the older way to log in. */
+import { parseFields } from '../base/parse-json.ts';
 import { choose, formatKubectlFlags, type KubeconfigOptions } from './kubeconfig-choice.ts';
 import { type Login, type LoginRun, loginFailed, runForLogin } from './login-program.ts';
 
@@ -22,11 +23,7 @@ export async function askAuthProvider(options: KubeconfigOptions, run: LoginRun)
 }
 
 function findValidToken(token: unknown): Login | undefined {
-  try {
-    const { exp } = JSON.parse(Buffer.from(String(token).split('.')[1] ?? '', 'base64url').toString());
-    const expires = exp * 1000 - EARLY_MS;
-    return expires > Date.now() ? { token: String(token), expires } : undefined;
-  } catch {
-    return undefined;
-  }
+  const { exp } = parseFields(Buffer.from(String(token).split('.')[1] ?? '', 'base64url').toString());
+  const expires = Number(exp) * 1000 - EARLY_MS;
+  return expires > Date.now() ? { token: String(token), expires } : undefined;
 }

@@ -1,4 +1,5 @@
 import { isObject } from '../base/is-object.ts';
+import { parseJson } from '../base/parse-json.ts';
 import { FIELD_MANAGER } from './contract.ts';
 import type { KubeObject, Live, ManagedFieldsEntry } from './objects.ts';
 import { quantity } from './quantity.ts';
@@ -157,12 +158,8 @@ function listDiffers(desired: unknown[], live: unknown[], owned: Node, keys: str
 
 /** Whether `item` has this FieldsV1 key. If the item leaves a key field out, the server has set it to its default. */
 function matches(key: string, item: unknown): boolean {
-  let wanted: unknown;
-  try {
-    wanted = JSON.parse(key.slice(2));
-  } catch {
-    return false;
-  }
+  const wanted = parseJson(key.slice(2));
+  if (wanted === undefined) return false;
   if (key.startsWith('v:')) return item === wanted;
   if (!key.startsWith('k:') || !isObject(item) || !isObject(wanted)) return false;
   const entries = Object.entries(wanted);

@@ -1,7 +1,8 @@
 /** What the pod of `raftsman job follow` reports at `GET /changes`. It has no keys or values of a cluster. */
 import * as Type from 'typebox';
 import { Check } from 'typebox/schema';
-import { count, name, parseJson, time } from './shapes.ts';
+import { parseJson } from '../../base/parse-json.ts';
+import { count, name, time } from './shapes.ts';
 
 /** On the port of `/progress`. */
 export const REPORT_PATH = '/changes';

@@ -8,12 +8,13 @@ import { faultIn } from '../../api/check-schema.ts';
 import { engineTypes } from '../../api/engine.ts';
 import { products } from '../../api/external.ts';
 import { keysTarget, objectsTarget } from '../../api/put-back.ts';
+import { parseJson } from '../../base/parse-json.ts';
 import { parseFolder } from '../changes/change-keys.ts';
 import type { Moment } from '../format/moment.ts';
 import { descent, factsSchema } from '../stores/archive-facts.ts';
 import { originSchema } from '../stores/history-origins.ts';
 import type { RecordNote } from '../stores/record-note.ts';
-import { count, flag, list, name, parseJson, passedOn, positive, shape, text, time } from './shapes.ts';
+import { count, flag, list, name, passedOn, positive, shape, text, time } from './shapes.ts';
 
 const memberEngine = Type.Enum([...engineTypes]);
 const product = Type.Enum([...products]);

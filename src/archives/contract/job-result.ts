@@ -2,13 +2,14 @@
 import * as Type from 'typebox';
 import { Check } from 'typebox/schema';
 import { isObject } from '../../base/is-object.ts';
+import { parseJson } from '../../base/parse-json.ts';
 import { inHex } from '../format/checksum.ts';
 import type { KindCount, Seal } from '../format/types.ts';
 import type { PackedContents } from '../stores/packed-archives.ts';
 import type { TrialResult } from '../stores/store-trial.ts';
 import type { FoundBackups } from './found-backups.ts';
 import type { Verb } from './job-requests.ts';
-import { flag, list, parseJson, passedOn, shape, text } from './shapes.ts';
+import { flag, list, passedOn, shape, text } from './shapes.ts';
 
 /** Any number counts: a Job's work must not be lost for a fraction in an estimate. */
 const count = Type.Number();

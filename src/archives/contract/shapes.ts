@@ -25,12 +25,3 @@ export function shape<Required extends Type.TProperties, Optional extends Type.T
     ...(Object.fromEntries(others) as { [Field in keyof Optional]: Type.TOptional<Optional[Field]> }),
   });
 }
-
-/** Undefined if the text is no JSON. */
-export function parseJson(json = ''): unknown {
-  try {
-    return JSON.parse(json);
-  } catch {
-    return undefined;
-  }
-}

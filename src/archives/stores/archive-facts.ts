@@ -10,6 +10,7 @@ import { fork } from '../../api/fork.ts';
 import { keyDrop } from '../../api/key-drop.ts';
 import { count, flag, text, time } from '../../api/schema.ts';
 import { archiveFacts } from '../../api/snapshot.ts';
+import { parseJson } from '../../base/parse-json.ts';
 import { isArchiveKey } from './archive-key.ts';
 import { listWarnings } from './judge-use.ts';
 import { recordNote } from './record-note.ts';
@@ -81,12 +82,7 @@ export function isKeyOfFacts(key: string): boolean {
 
 /** Undefined if the file is damaged, comes from another program, or has an unknown version. */
 export function parseFacts(json: string): ArchiveFacts | undefined {
-  let value: unknown;
-  try {
-    value = JSON.parse(json);
-  } catch {
-    return undefined;
-  }
+  const value = parseJson(json);
   if (!Check(factsSchema, value)) return undefined;
   const { version: _, ...facts } = pickDefined(factsSchema.properties, value);
   return facts;

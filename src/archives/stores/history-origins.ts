@@ -2,10 +2,12 @@
  * Where a history of a cluster began, and from what: `NAMESPACE.changes/CLUSTER/ID.origin-xxxxxxxx.json`, beside the
  * folder of its changes.
  */
+
 import { hash } from 'node:crypto';
 import * as Type from 'typebox';
 import { Check } from 'typebox/schema';
 import { count, text, time } from '../../api/schema.ts';
+import { parseJson } from '../../base/parse-json.ts';
 import { readNote, writeNote } from './archive-facts.ts';
 import type { Store, StoreCallOptions, StoredObject } from './store.ts';
 import { listOnce } from './survey-archives.ts';
@@ -29,12 +31,8 @@ export const formatOrigin = (origin: HistoryOrigin): string => JSON.stringify({ 
 
 /** Undefined if it is damaged, or has an unknown version. */
 function parseOrigin(json: string): HistoryOrigin | undefined {
-  try {
-    const value: unknown = JSON.parse(json);
-    return Check(originSchema, value) && Date.parse(value.time) >= 0 ? value : undefined;
-  } catch {
-    return undefined;
-  }
+  const value = parseJson(json);
+  return Check(originSchema, value) && Date.parse(value.time) >= 0 ? value : undefined;
 }
 
 /** `prefix`: `NAMESPACE.changes/CLUSTER/`. The same origin always gets the same key, and no other does. */

@@ -1,3 +1,4 @@
+import { parseFields } from '../../base/parse-json.ts';
 import { decodeText } from '../../base/saved-text.ts';
 
 /** Parses a server's time. Undefined if there is none, or it cannot be read. */
@@ -15,11 +16,4 @@ export function isPage(start: string): boolean {
 }
 
 /** Parses a server's answer. An empty object if it is not a JSON object. */
-export function jsonOf(body: Buffer): Readonly<Record<string, unknown>> {
-  try {
-    const value = JSON.parse(decodeText(body)) as unknown;
-    return typeof value === 'object' && value !== null ? (value as Record<string, unknown>) : {};
-  } catch {
-    return {};
-  }
-}
+export const jsonOf = (body: Buffer) => parseFields(decodeText(body));

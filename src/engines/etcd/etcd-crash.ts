@@ -1,4 +1,5 @@
 /** Reads why etcd, or a container that runs before it, ended. */
+import { parseJson } from '../../base/parse-json.ts';
 import { lastLine } from '../last-log-line.ts';
 import type { Crash } from '../profile.ts';
 import { blameMount } from '../read-only-crash.ts';
@@ -104,13 +105,9 @@ interface Entry {
 
 function entryOf(line: string): Entry | undefined {
   if (!line.startsWith('{')) return undefined;
-  let parsed: unknown;
-  try {
-    parsed = JSON.parse(line);
-  } catch {
-    // The kubelet keeps the end of a log: the first line may have lost its beginning.
-    return undefined;
-  }
+  const parsed = parseJson(line);
+  // The kubelet keeps the end of a log: the first line may have lost its beginning.
+  if (parsed === undefined) return undefined;
   const { level, msg, error, panic } = parsed as Record<string, unknown>;
   if (typeof level !== 'string' || typeof msg !== 'string') return undefined;
   // etcd catches a panic while it applies an entry, and logs it in another field.

@@ -1,4 +1,5 @@
 /** HTTP to the servers of a product. No request waits for ever, and no answer but an archive is large. */
+
 import {
   type ClientRequest,
   Agent as HttpAgent,
@@ -11,6 +12,7 @@ import type { Socket } from 'node:net';
 import { pipeline } from 'node:stream/promises';
 import { createClientContext, expectName } from '../../base/client-tls.ts';
 import { EngineError, type Unavailable } from '../../base/engine-error.ts';
+import { parseJson } from '../../base/parse-json.ts';
 import type { EndpointTls } from '../engine.ts';
 
 export type ReplyJson = Readonly<Record<string, unknown>>;
@@ -202,7 +204,7 @@ export async function replyOf(url: URL, answer: IncomingMessage): Promise<Reply>
     throw unavailable(url, error);
   }
   const text = Buffer.concat(parts).toString();
-  const json = parsed(text);
+  const json = parseJson(text);
   const { errors } = objectIn(json);
   const detail = Array.isArray(errors) ? errors.join('; ') : /^\s*</.test(text) ? 'an HTML page' : text;
   const words = detail
@@ -211,14 +213,6 @@ export async function replyOf(url: URL, answer: IncomingMessage): Promise<Reply>
     .replace(/[\s\p{Cc}]+(\* )?/gu, ' ');
   const { statusCode: status = 0, headers } = answer;
   return { status, json, words: words.trim().slice(0, 300), location: headers.location };
-}
-
-function parsed(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }
 
 /** Servers may be of any version, and strangers may answer in their place: no field is certain. */

@@ -1,4 +1,5 @@
 /** Tokens that name their user and are signed by a member (RFC 7519), so that no member has to remember them. */
+
 import {
   constants,
   createHmac,
@@ -9,6 +10,7 @@ import {
   timingSafeEqual,
   verify,
 } from 'node:crypto';
+import { parseFields } from '../../base/parse-json.ts';
 
 /** What a token says: the user, and the revision of the users at which it was issued. */
 interface Claims {
@@ -133,10 +135,4 @@ export function revisionIn(token: string): number {
 const encode = (value: unknown): string => Buffer.from(JSON.stringify(value)).toString('base64url');
 
 /** Empty if the text is not JSON. */
-function decode(part: string): Readonly<Record<string, unknown>> {
-  try {
-    return (JSON.parse(Buffer.from(part, 'base64url').toString()) ?? {}) as Record<string, unknown>;
-  } catch {
-    return {};
-  }
-}
+const decode = (part: string) => parseFields(Buffer.from(part, 'base64url').toString());

@@ -6,6 +6,7 @@
 import { basename, dirname, join } from 'node:path';
 import { firstTokenOf, type Lineage, leaseLimitOf } from '../../base/lineage.ts';
 import type { Log } from '../../base/log.ts';
+import { parseFields } from '../../base/parse-json.ts';
 import { hashRootPassword } from '../../etcd/root-password.ts';
 import { NodeError } from '../flags/node-error.ts';
 import { checkInitialCluster, type NodeOptions } from '../flags/node-options.ts';
@@ -222,7 +223,7 @@ async function readOwner(
     }
     return { identity: named, startedAs: options.name };
   }
-  const { name: startedAs = '', genesis: found } = parsed((await disk.read(paths.genesis)).toString());
+  const { name: startedAs = '', genesis: found } = await readGenesisFile(disk, paths.genesis);
   const genesis = genesisFrom(found);
   // The replicated state begins with these addresses. A damaged file would make this member's state differ from the
   // others'.
@@ -235,16 +236,11 @@ async function readOwner(
 /** Undefined if the data do not record what their cluster began with. */
 export async function readBeganWith(paths: DataPaths): Promise<string | undefined> {
   if (!(await existsOnDisk(realDisk, paths.genesis))) return undefined;
-  return parsed((await realDisk.read(paths.genesis)).toString()).beganWith;
+  return (await readGenesisFile(realDisk, paths.genesis)).beganWith;
 }
 
-function parsed(text: string): Partial<GenesisFile> {
-  try {
-    return JSON.parse(text) as Partial<GenesisFile>;
-  } catch {
-    return {};
-  }
-}
+const readGenesisFile = async (disk: Disk, path: string): Promise<Partial<GenesisFile>> =>
+  parseFields((await disk.read(path)).toString());
 
 /** `begun`: the state with which the directory has just been made, and which need not be read back. */
 export async function readDataDir(paths: DataPaths, open: DataOptions, begun?: Restored): Promise<OpenedData> {

@@ -2,6 +2,7 @@
  * The members, with their names and addresses: part of the replicated state. Who votes is in Raft's configuration
  * instead. An entry that changes the configuration also carries the change for this directory (`MembershipAction`).
  */
+import { parseFields } from '../../base/parse-json.ts';
 import { etcdError } from '../../etcd/errors.ts';
 import { type ClusterMember, peerUrlsFrom } from '../peers/member-ids.ts';
 import { decodeConfiguration, isId } from '../raft/membership.ts';
@@ -142,13 +143,7 @@ export const encodeContext = (context: ChangeContext): string => JSON.stringify(
 
 /** Undefined if a leader left a joint configuration by itself, and for anything that no member writes. */
 export function decodeContext(text: string): ChangeContext | undefined {
-  let context: Partial<ChangeContext> | null;
-  try {
-    context = JSON.parse(text) as Partial<ChangeContext> | null;
-  } catch {
-    return undefined;
-  }
-  const { process, sequence, action } = context ?? {};
+  const { process, sequence, action } = parseFields(text) as Partial<ChangeContext>;
   if (typeof process !== 'number' || typeof sequence !== 'number' || !isId(action?.id)) return undefined;
   switch (action.type) {
     case 'add':

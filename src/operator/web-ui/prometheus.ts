@@ -1,5 +1,6 @@
 /** Size, lag and leader of a cluster over the last hours, from a Prometheus that reads the operator's metrics. */
 
+import { parseFields } from '../../base/parse-json.ts';
 import type { Named } from '../health/shown.ts';
 import { type PlainAnswer, plainGet, RefusedAnswer } from '../runtime/plain-get.ts';
 import type { Sample } from '../screens/web-ui-answers.ts';
@@ -53,7 +54,7 @@ async function queryRange(address: string, query: Readonly<Record<string, string
     const code = typeof error.code === 'string' ? error.code : error.name;
     throw new Error(error instanceof RefusedAnswer ? `it ${error.message}` : `it does not answer (${code})`);
   });
-  const result = status < 300 ? parseResult(text) : undefined;
+  const result = status < 300 ? Object(parseFields(text)['data']).result : undefined;
   if (!Array.isArray(result)) throw new Error(`it answers ${status}, without data`);
   return result;
 }
@@ -66,13 +67,5 @@ async function followRedirects(first: URL, login: Readonly<Record<string, string
     const answer = await plainGet(url, { signal, maxBytes: MAX_BYTES, headers });
     if (answer.location === undefined || redirects === MAX_REDIRECTS) return answer;
     url = new URL(answer.location, url);
-  }
-}
-
-function parseResult(text: string): unknown {
-  try {
-    return JSON.parse(text).data.result;
-  } catch {
-    return undefined;
   }
 }

@@ -1,5 +1,7 @@
 /** The names of keys and objects in a put-back, and their lines in the log of a Job. A result has only counts. */
+
 import type { Log } from '../../base/log.ts';
+import { parseFields } from '../../base/parse-json.ts';
 import type { Checked, Named, Preview, Written } from './put-back-way.ts';
 
 const topics = ['comes back', 'left out', 'warning', 'kept', 'gone again', 'changed by others'] as const;
@@ -59,7 +61,7 @@ export function logNames(log: Log, list: NameList): void {
 export function parseLoggedNames(lines: Iterable<string>): NameList {
   const list: Partial<Record<Topic, (Named & { reason?: string })[]>> = {};
   for (const line of lines) {
-    const { message, kind, crd, namespace, name, reason } = parseLine(line);
+    const { message, kind, crd, namespace, name, reason } = parseFields(line);
     const topic = topics.find((topic) => topic === message);
     if (topic === undefined || typeof kind !== 'string' || typeof name !== 'string') continue;
     list[topic] ??= [];
@@ -75,12 +77,4 @@ export function parseLoggedNames(lines: Iterable<string>): NameList {
 }
 
 export const parseLoggedHint = (lines: readonly string[]): string | undefined =>
-  lines.map((line) => parseLine(line)['hint']).find((hint) => typeof hint === 'string');
-
-function parseLine(line: string): Record<string, unknown> {
-  try {
-    return Object(JSON.parse(line));
-  } catch {
-    return {};
-  }
-}
+  lines.map((line) => parseFields(line)['hint']).find((hint) => typeof hint === 'string');

@@ -2,7 +2,9 @@
  * The state of Vault and OpenBao: records of protobuf with a key and a value, each after its length. Nearly all values
  * are encrypted, and stay so.
  */
+
 import { hash } from 'node:crypto';
+import { parseFields } from '../../../base/parse-json.ts';
 import type { EntryForm, ProductEntry, StateFacts } from '../types.ts';
 
 export const vaultForm: EntryForm = {
@@ -71,12 +73,8 @@ function factsIn(path: string, value: Uint8Array, known: StateFacts): StateFacts
 
 /** Vault has to read this value while it is sealed, so it is not encrypted. */
 function sealIn(value: Uint8Array): Omit<NonNullable<StateFacts['seal']>, 'rootKey'> {
-  try {
-    const { type, secret_shares: shares, secret_threshold: threshold } = JSON.parse(Buffer.from(value).toString());
-    if (typeof type !== 'string' || !/^[\w-]{1,32}$/.test(type)) return {};
-    const isShared = type === 'shamir' && [shares, threshold].every((count) => Number.isInteger(count) && count > 0);
-    return isShared ? { type, shares, threshold } : { type };
-  } catch {
-    return {};
-  }
+  const { type, secret_shares: shares, secret_threshold: threshold } = parseFields(Buffer.from(value).toString());
+  if (typeof type !== 'string' || !/^[\w-]{1,32}$/.test(type)) return {};
+  const isCount = (count: unknown): count is number => Number.isInteger(count) && Number(count) > 0;
+  return type === 'shamir' && isCount(shares) && isCount(threshold) ? { type, shares, threshold } : { type };
 }

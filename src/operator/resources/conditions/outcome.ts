@@ -3,11 +3,13 @@
  * that are created again: from a backup, from saved YAML or in another Kubernetes cluster. So the end of the run is
  * kept in an annotation as well.
  */
+
 import { Check } from 'typebox/schema';
 import { type Condition, findCondition, setRun } from '../../../api/conditions.ts';
 import { kinds } from '../../../api/kinds.ts';
 import type { RunStatus } from '../../../api/scheduled.ts';
 import { isObject } from '../../../base/is-object.ts';
+import { parseJson } from '../../../base/parse-json.ts';
 import type { KubeClient } from '../../../kube/contract.ts';
 import { type KubeObject, keyOf, type Live, type ResourceType, refOf } from '../../../kube/objects.ts';
 import type { Latest } from '../../runtime/latest.ts';
@@ -199,13 +201,7 @@ function orderOf({ kind, metadata, spec }: OnceRecord): Order {
 /** Undefined unless the annotation is a complete, final status of this kind: users can write anything there. */
 function readOutcome({ kind, metadata }: OnceRecord): Outcome | undefined {
   const text = metadata.annotations?.[OUTCOME];
-  if (text === undefined) return undefined;
-  let value: unknown;
-  try {
-    value = JSON.parse(text);
-  } catch {
-    return undefined;
-  }
+  const value = parseJson(text);
   if (!isObject(value)) return undefined;
   const { kind: itsKind, name, about, status } = value;
   const definition = kinds.find((other) => other.kind === kind);

@@ -1,8 +1,10 @@
 /** How the hold after a drop in the number of keys is recorded on a snapshot. */
+
 import { Check } from 'typebox/schema';
 import { HOLD_DAYS, type KeyDrop, keyDrop } from '../../../api/key-drop.ts';
 import type { RaftSnapshotPolicy } from '../../../api/policy.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
+import { parseJson } from '../../../base/parse-json.ts';
 import { DAY_MS } from '../../../base/time-units.ts';
 
 /** On snapshots and their copies: the drop as JSON, or `ended`. Unlike a field, an annotation outlasts older CRDs. */
@@ -18,14 +20,10 @@ const schema = keyDrop('');
 export function readHold({ metadata, status }: RaftSnapshot): KeyDrop | undefined {
   const text = metadata.annotations?.[HOLD];
   if (text === undefined) return status?.heldFor;
-  try {
-    const drop: unknown = JSON.parse(text);
-    if (!Check(schema, drop)) return undefined;
-    // Kubernetes would drop a later version's fields from the status, which would then never match.
-    return Object.fromEntries(Object.entries(drop).filter(([name]) => name in schema.properties)) as KeyDrop;
-  } catch {
-    return undefined;
-  }
+  const drop = parseJson(text);
+  if (!Check(schema, drop)) return undefined;
+  // Kubernetes would drop a later version's fields from the status, which would then never match.
+  return Object.fromEntries(Object.entries(drop).filter(([name]) => name in schema.properties)) as KeyDrop;
 }
 
 export const hasHoldEnded = ({ metadata }: RaftSnapshot): boolean => metadata.annotations?.[HOLD] === ENDED;
