@@ -111,7 +111,7 @@ export interface PutResult {
   readonly previous?: KeyRecord;
 }
 
-export interface NoArchive {
+export interface DeleteResult {
   readonly kind: 'delete';
   readonly revision: number;
   readonly deleted: number;
@@ -126,7 +126,7 @@ export interface TxnResult {
   readonly results: readonly Result[];
 }
 
-export type Result = RangeResult | PutResult | NoArchive | TxnResult;
+export type Result = RangeResult | PutResult | DeleteResult | TxnResult;
 
 /**
  * Why the state refuses an operation, in a stable code: `MVCC_COMPACTED`, `MVCC_FUTURE_REVISION`, `MVCC_KEY_NOT_FOUND`

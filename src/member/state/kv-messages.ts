@@ -18,10 +18,10 @@ import type {
 import type {
   Compare,
   DeleteOperation,
+  DeleteResult,
   KeyRange,
   KeyRecord,
   KvOperation,
-  NoArchive,
   PutOperation,
   PutResult,
   RangeOperation,
@@ -172,7 +172,7 @@ export function putResponse(header: ResponseHeader, result: PutResult): PutRespo
   return { header, prevKv: result.previous === undefined ? undefined : keyValue(result.previous) };
 }
 
-export function deleteResponse(header: ResponseHeader, result: NoArchive): DeleteRangeResponse {
+export function deleteResponse(header: ResponseHeader, result: DeleteResult): DeleteRangeResponse {
   return { header, deleted: result.deleted, prevKvs: result.previous.map((record) => keyValue(record)) };
 }
 
