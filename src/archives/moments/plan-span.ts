@@ -47,7 +47,7 @@ export async function planSpan(
   const notes = [...past.notes, ...describeEmptyStarts(past.histories)];
   if (history && !named && others.length > 0)
     notes.push(
-      `this is history ${history.id}. To see another one, add --cluster-id with ${others.slice(0, 5).join(' or ')}`,
+      `history ${history.id} is read. To see another one, add --cluster-id with ${others.slice(0, 5).join(' or ')}`,
     );
   const { folder, snapshots } = kept[0] ?? {};
   if (!named && until === undefined && folder && snapshots?.length === 0)

@@ -70,5 +70,5 @@ test('a running cluster that was created again, empty, still has to name a histo
 test("production's list of changes is its own", async () => {
   const { store } = (await rehearse(20)).bucket;
   const plan = await planSpan(store, 'prod/demo/', {}, { ...as('c0', 0), signal: new AbortController().signal });
-  expect(plan?.notes).toEqual([expect.stringContaining('this is history c0')]);
+  expect(plan?.notes).toEqual([expect.stringContaining('history c0 is read')]);
 });
