@@ -107,7 +107,7 @@ export const families: Vocabulary['families'] = [
       'These appear in `status.failureCode` and in messages of snapshots and restores, and in the output of Jobs and commands.',
     codes: {
       CLI_USAGE: 'The flags or arguments of `raftsman archive` are wrong. See its `--help`.',
-      JOB_USAGE: "A Job's flags are wrong. Check that the Job runs the same version as the operator.",
+      JOB_USAGE: "A Job's request is wrong. Check that the Job runs the same version as the operator.",
       POD_IN_OTHER_NAMESPACE:
         'The pod of a member or a Job was copied from another namespace, and has ended before it could reach the original. Delete the duplicate. See [Velero](../recover/rebuild.md#a-namespace-from-velero).',
       JOB_FAILED: 'A Job failed with an error that has no code of its own. Read the message.',

@@ -18,10 +18,10 @@ export const isArchiveResult = (result: JobResult): result is ArchiveResult => '
 
 /**
  * A result as a termination message stores it. With archived changes, the checksum is only that of their base, and is
- * named so.
+ * named so. Each has a key, as in all releases: an operator may be rolled back while a Job runs.
  */
 export function toWritten(result: JobResult): object {
-  if (!isArchiveResult(result) || result.changes === undefined) return result;
+  if (!isArchiveResult(result) || result.changes === undefined) return { key: '', ...result };
   const { checksum: baseChecksum, ...rest } = result;
   return { ...rest, baseChecksum };
 }

@@ -67,7 +67,7 @@ const moment = Type.Unsafe<Moment>(
   Type.Union([
     shape({ kind: Type.Literal('revision'), revision: positive }),
     shape({ kind: Type.Literal('time'), time: Type.Integer() }),
-    shape({ kind: Type.Literal('beforeDeletion'), key: name }),
+    shape({ kind: Type.Literal('beforeDeletion'), key: text }),
     shape({ kind: Type.Literal('last') }, { noOlder: Type.Literal(true) }),
   ]),
 );

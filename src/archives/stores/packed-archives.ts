@@ -103,7 +103,7 @@ function packFirst(list: readonly unknown[], maxLength: number): string {
   return text.length <= maxLength || list.length === 0 ? text : packFirst(list.slice(0, -1), maxLength);
 }
 
-/** Few archives are busy at a time. One that has no room here may be counted wrongly until the next check. */
+/** An archive that has no room here is counted as the listing shows it. */
 export const packBusy = (keys: readonly string[]): string => packFirst(keys.slice(0, 100), MAX_PACKED_LENGTH);
 
 /** Packs as many of the first keys as one Job can look for. */

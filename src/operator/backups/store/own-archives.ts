@@ -2,7 +2,7 @@
  * What a store holds now: the result of the last count, corrected by the RaftSnapshots that were completed and deleted
  * since. So it is right at once, without a request to the store.
  */
-import { findCondition } from '../../../api/conditions.ts';
+import { findCondition, isTrue } from '../../../api/conditions.ts';
 import type { RaftSnapshot } from '../../../api/snapshot.ts';
 import { locationOf, type RaftSnapshotStore } from '../../../api/store.ts';
 import type { Key, Live } from '../../../kube/objects.ts';
@@ -44,7 +44,7 @@ const isAboutToGo = (snapshot: Live<RaftSnapshot>, store: Live<RaftSnapshotStore
   !findCondition(snapshot.status?.conditions, 'Deleting');
 
 /** `snapshots`: those of this store. */
-export function listOwnArchives(store: Live<RaftSnapshotStore>, snapshots: readonly Live<RaftSnapshot>[]): OwnArchives {
+function listOwnArchives(store: Live<RaftSnapshotStore>, snapshots: readonly Live<RaftSnapshot>[]): OwnArchives {
   return Object.fromEntries(
     snapshots.flatMap((snapshot): [string, Own][] => {
       const { metadata, status = {} } = snapshot;
@@ -58,6 +58,15 @@ export function listOwnArchives(store: Live<RaftSnapshotStore>, snapshots: reado
       return [[metadata.uid, { isNew, sizeBytes: status.sizeBytes ?? 0, takenAt, stays }]];
     }),
   );
+}
+
+/** The snapshots whose archives a count leaves out. Failed ones come last, since a Job has no room for many. */
+export function listBusy(store: Live<RaftSnapshotStore>, snapshots: readonly Live<RaftSnapshot>[]) {
+  const settled = listOwnArchives(store, snapshots);
+  const hasFailed = ({ status }: RaftSnapshot) => Number(isTrue(status?.conditions, 'Failed'));
+  return snapshots
+    .filter(({ metadata }) => !Object.hasOwn(settled, metadata.uid))
+    .sort((a, b) => hasFailed(a) - hasFailed(b));
 }
 
 type Changes = Readonly<Record<'came' | 'went', readonly [string, Own][]>>;
@@ -87,12 +96,20 @@ function countStoredNow(sums: Sums, { came, went }: Changes, own: OwnArchives): 
   };
 }
 
+interface SinceStart {
+  /** The UIDs of the snapshots whose archives the count leaves out. */
+  readonly busy: ReadonlySet<string>;
+  /** How many other archives came and went. */
+  came: number;
+  went: number;
+}
+
 export class StoreTotals {
   readonly #views: Views;
   /** What each store held at the last look. */
   readonly #last = new Map<Key, Counted>();
-  /** How many archives came and went since each store's last count began. */
-  readonly #sinceStart = new Map<Key, { came: number; went: number }>();
+  /** What has happened since each store's last count began. */
+  readonly #sinceStart = new Map<Key, SinceStart>();
 
   constructor(views: Views) {
     this.#views = views;
@@ -103,31 +120,35 @@ export class StoreTotals {
     const own = listOwnArchives(store, this.#views.snapshots.byIndex('store', key));
     const last = this.#last.get(key) ?? readRecordedCounts(store, own);
     const changes = findChanges(last?.own ?? own, own, this.#findGoing(key, store));
-    const since = this.#sinceStart.get(key) ?? { came: 0, went: 0 };
-    since.came += changes.came.length;
+    const since = this.#sinceStart.get(key) ?? { busy: new Set(), came: 0, went: 0 };
+    since.came += changes.came.filter(([uid]) => !since.busy.has(uid)).length;
     since.went += changes.went.length;
     const total = last && countStoredNow(last.sums, changes, own);
     const from = found && found !== last?.from?.found ? { found, location: locationOf(store) } : last?.from;
     const hasMoved = (last?.from ?? from)?.location !== from?.location;
-    const isNews = found && from !== last?.from && (!total || hasMoved || !this.#explains(key, found, total));
-    const sums = isNews ? countStoredNow(found, { came: [], went: [] }, own) : total;
+    const came = Object.entries(own).filter(([uid, { isNew }]) => isNew && since.busy.has(uid));
+    const counted = found && from !== last?.from ? countStoredNow(found, { came, went: [] }, own) : undefined;
+    const sums =
+      counted && (!total || hasMoved || !this.#explains(key, since, counted.count - total.count)) ? counted : total;
     if (sums) this.#last.set(key, { sums, own, from });
     return sums;
   }
 
   noteCountStart(key: Key, store: Live<RaftSnapshotStore>): void {
     this.now(key, store);
-    this.#sinceStart.set(key, { came: 0, went: this.#findGoing(key, store).size });
+    const busy = new Set(
+      listBusy(store, this.#views.snapshots.byIndex('store', key)).map(({ metadata }) => metadata.uid),
+    );
+    this.#sinceStart.set(key, { busy, came: 0, went: this.#findGoing(key, store).size });
   }
 
   /**
    * A count may have missed an archive that came while it ran. It may have counted one that went, or that is being
    * written. If those explain how it differs from the running total, that total stands.
    */
-  #explains(key: Key, found: Sums, total: Sums): boolean {
-    const { came = 0, went = 0 } = this.#sinceStart.get(key) ?? {};
-    const maxSurplus = went + this.#views.snapshots.byIndex('store', key).filter(isInProgress).length;
-    const surplus = found.count - total.count;
+  #explains(key: Key, { busy, came, went }: SinceStart, surplus: number): boolean {
+    const running = this.#views.snapshots.byIndex('store', key).filter(isInProgress);
+    const maxSurplus = went + running.filter(({ metadata }) => !busy.has(metadata.uid)).length;
     return came + maxSurplus > 0 && surplus >= -came && surplus <= maxSurplus;
   }
 

@@ -6,7 +6,7 @@ import type { Live } from '../../../kube/objects.ts';
 import { keyOfArchive } from '../../resources/backups/archive-ownership.ts';
 import { listExpected } from './archive-marks.ts';
 import { awaitedSince } from './existing-archives.ts';
-import { listOwnArchives } from './own-archives.ts';
+import { listBusy } from './own-archives.ts';
 
 /** `snapshots`: those of this store. `recent`: from its ledger. */
 export function askStore(
@@ -14,11 +14,10 @@ export function askStore(
   snapshots: readonly Live<RaftSnapshot>[],
   recent: RecentQuestion | undefined,
 ): StoreQuestion {
-  const settled = listOwnArchives(store, snapshots);
   return {
     namespace: store.metadata.namespace ?? '',
     expected: listExpected(snapshots),
-    busy: snapshots.filter(({ metadata }) => !Object.hasOwn(settled, metadata.uid)).map(keyOfArchive),
+    busy: listBusy(store, snapshots).map(keyOfArchive),
     before: awaitedSince(store),
     storeCreatedAt: new Date(store.metadata.creationTimestamp),
     recent,

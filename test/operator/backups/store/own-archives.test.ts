@@ -1,8 +1,10 @@
 /** The contents of a store between two counts, estimated from our own records. */
+
 import { describe, expect, test } from '@jest/globals';
 import type { RaftSnapshot } from '../../../../src/api/snapshot.ts';
 import { keyOf, type Live } from '../../../../src/kube/objects.ts';
 import { StoreTotals } from '../../../../src/operator/backups/store/own-archives.ts';
+import { askStore } from '../../../../src/operator/backups/store/store-question.ts';
 import { keyOfArchive } from '../../../../src/operator/resources/backups/archive-ownership.ts';
 import { asDeletedIfExpired } from '../../../../src/operator/resources/stores/expired-snapshots.ts';
 import { fakeDependencies } from '../../resources/fake-dependencies.ts';
@@ -32,6 +34,7 @@ const [a, b, c] = [taken('a', 1), taken('b', 2), taken('c', 3)];
 const retained = taken('r', 4, { spec: { deletionPolicy: 'Retain' } });
 const found = taken('f', 1, { status: { key: 'default/c/f-0badcafe.snap' } });
 const saving = snapshotOf('saving', {}, { startTime: at(5).toISOString() });
+const begun = snapshotOf('c', {}, { startTime: at(3).toISOString() }, { uid: c.metadata.uid });
 const isGoing = { deletionTimestamp: at(5).toISOString() };
 const going = taken('b', 2, { metadata: isGoing });
 const locked = taken('b', 2, {
@@ -134,6 +137,9 @@ test.each<[string, Records, Records, number, number]>([
   ['found an archive of another program, while a record came back', [a, b], [a, b, found], 3, 3],
   ['saw an archive whose snapshot is not complete yet', [a, b], [a, b, saving], 3, 2],
   ['found an archive of another program, while a snapshot waits', [a, b], [a, b, snapshotOf('n')], 3, 3],
+  ['left out an archive that was being written', [a, b, begun], [a, b, c], 2, 3],
+  ['left out an archive that was being written, and found that one is lost', [a, b, begun], [a, b, c], 1, 2],
+  ['left out an archive that is still being written, and found another', [a, b, begun], [a, b, begun], 3, 3],
 ])('a count that %s', (_, atStart, atEnd, count, expected) => {
   expect(countAgain(atStart, atEnd, count)).toMatchObject({ count: expected, bytes: 10 * expected });
 });
@@ -164,4 +170,11 @@ test('an operator that starts continues from the status that the last one wrote'
   records = [a, b, c];
   expect(held.now(keyOf(store), store)).toEqual({ count: 8, bytes: 80, newest: at(3) });
   expect(held.now('default/other', storeOf('other'))).toBeUndefined();
+});
+
+test('a count is told first of the archives that are being written', () => {
+  const failed = snapshotOf('failed', {}, { conditions: [condition('Failed', 'True', 'Failed')] });
+  expect(askStore(storeOf(), [failed, a, saving, going], undefined).busy).toEqual(
+    [saving, going, failed].map(keyOfArchive),
+  );
 });
