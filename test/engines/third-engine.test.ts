@@ -144,6 +144,8 @@ test('the operator and Jobs reach its members at their own port', () => {
   expect(clientUrl(cluster, '10.0.0.1')).toBe('http://10.0.0.1:7001');
   expect(clientUrl(cluster, 'fd00::1')).toBe('http://[fd00::1]:7001');
   const job = saveJob({ snapshot: snapshotOf(), cluster, jobs: [], pods: [], settings }, storeOf());
-  expect(JSON.stringify(job)).toContain('"--endpoints=http://c-0.c-peers.default.svc:7001,');
-  expect(JSON.stringify(job)).toContain('"--engine=Tally"');
+  expect(JSON.parse(job.spec.template.spec!.containers[0]!.args![2]!)).toMatchObject({
+    endpoints: expect.arrayContaining(['http://c-0.c-peers.default.svc:7001']),
+    engine: 'Tally',
+  });
 });
