@@ -3,6 +3,7 @@
  * real processes, each on its own loopback address, and reports their status like kubelet. Members and Jobs are real,
  * only without a container around them.
  */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { isIPv6 } from 'node:net';
@@ -23,6 +24,7 @@ import type { Live } from '../../../src/kube/objects.ts';
 import { createReflector } from '../../../src/kube/reflector.ts';
 import { ARCHIVE_SERVER } from '../../../src/operator/resources/labels.ts';
 import { podEnded } from '../../../src/operator/resources/pods/pods.ts';
+import { releasedProgram } from '../../member/released-program.ts';
 import { newFolder } from '../../setup/folder.ts';
 import { freePort } from '../../setup/ports.ts';
 import { compiled, mainFile, standInNames } from '../../setup/program.ts';
@@ -229,7 +231,9 @@ export function standInNode(client: KubeClient, namespace: string, podNetwork?: 
       argument.replaceAll(/\$\$|\$\((\w+)\)/g, (whole, name?: string) => (name ? (environment[name] ?? whole) : '$')),
     );
     const etcd = container.command && basename(container.command[0]!);
-    const ours = ['--disable-warning=ExperimentalWarning', `--import=${pathToFileURL(standInNames)}`, mainFile];
+    // All pods have one image here. A Job with flags comes from the operator of the last release.
+    const main = container.name === 'job' && args[2]?.startsWith('--') ? await releasedProgram() : mainFile;
+    const ours = ['--disable-warning=ExperimentalWarning', `--import=${pathToFileURL(standInNames)}`, main];
     const program =
       etcd === undefined ? process.execPath : (await etcdTools(versionIn(container)))[etcd as EtcdProgram];
     const words = [program, ...(etcd === undefined ? ours : []), ...args];
