@@ -281,7 +281,10 @@ export function standInNode(client: KubeClient, namespace: string, podNetwork?: 
 
   const asServer = async (pod: Live<Pod>, container: Container, state: Running) => {
     let hasEnded = false;
-    const args = [...container.args, `--host=${state.ip}`];
+    const request = container.args[2]!;
+    const args = request.startsWith('--')
+      ? [...container.args, `--host=${state.ip}`]
+      : container.args.with(2, JSON.stringify({ ...JSON.parse(request), host: state.ip }));
     const end = asJob(pod, { ...container, args }, state, 'main').finally(() => {
       hasEnded = true;
     });
