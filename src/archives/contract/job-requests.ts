@@ -1,6 +1,6 @@
 /**
  * What each verb of `raftsman job` is asked to do. A Job gets its request as one argument of JSON, which Linux limits
- * to 128 KiB. Whoever may read the Job sees it, so it has the paths of secrets, and never their values.
+ * to 128 KiB. Every reader of the Job sees it, so it has the paths of secrets, and never their values.
  */
 
 import * as Type from 'typebox';

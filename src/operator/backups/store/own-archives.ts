@@ -124,13 +124,16 @@ export class StoreTotals {
     since.came += changes.came.filter(([uid]) => !since.busy.has(uid)).length;
     since.went += changes.went.length;
     const total = last && countStoredNow(last.sums, changes, own);
-    const from = found && found !== last?.from?.found ? { found, location: locationOf(store) } : last?.from;
-    const hasMoved = (last?.from ?? from)?.location !== from?.location;
+    if (found === undefined || found === last?.from?.found) {
+      if (total) this.#last.set(key, { sums: total, own, from: last.from });
+      return total;
+    }
+    const location = locationOf(store);
     const came = Object.entries(own).filter(([uid, { isNew }]) => isNew && since.busy.has(uid));
-    const counted = found && from !== last?.from ? countStoredNow(found, { came, went: [] }, own) : undefined;
-    const sums =
-      counted && (!total || hasMoved || !this.#explains(key, since, counted.count - total.count)) ? counted : total;
-    if (sums) this.#last.set(key, { sums, own, from });
+    const counted = countStoredNow(found, { came, went: [] }, own);
+    const isSamePlace = (last?.from?.location ?? location) === location;
+    const sums = total && isSamePlace && this.#explains(key, since, counted.count - total.count) ? total : counted;
+    this.#last.set(key, { sums, own, from: { found, location } });
     return sums;
   }
 

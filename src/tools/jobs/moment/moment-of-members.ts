@@ -11,7 +11,6 @@ import {
   describeSpan,
   type FoundRevision,
   findRevision,
-  type MomentFacts,
   narrowMoment,
 } from '../../../archives/moments/find-moment.ts';
 import type { StateHistory } from '../../../archives/state/state-history.ts';
@@ -37,13 +36,13 @@ export async function findMomentInMembers(job: JobOf<'moment'>): Promise<MomentR
   const opened = await openMomentInMembers(job, findRevision);
   const { lineage } = opened;
   const facts = await examineMoment(opened, job).finally(opened.close);
-  if (lineage === undefined) return toMomentResult(facts, `${countChanges(facts)} taken out`);
+  if (lineage === undefined) return withNote(facts, `${countChanges(facts)} taken out`);
   const source = `it is of lineage ${lineage}, which the members keep aside`;
   const note = `${source}: ${countChanges(facts)} taken out there, and all that was written in later lineages`;
-  return { ...toMomentResult(facts, note), lineage };
+  return { ...withNote(facts, note), lineage };
 }
 
-async function examineMoment(opened: OpenedMoment, { signal, tracker }: Job): Promise<MomentFacts> {
+async function examineMoment(opened: OpenedMoment, { signal, tracker }: Job): Promise<MomentResult> {
   const { history, times, revision } = opened;
   const facts = await collectFacts(history, times, opened, { folder: tmpdir(), signal, onHashed: tracker.onHashed });
   // Members copy their file as it is if nothing is taken out.
@@ -89,12 +88,12 @@ async function askMembers(
   return openMemberState(engine, endpoints, { signal, onNext, onSpooled: tracker.onRead });
 }
 
-const toMomentResult = (facts: MomentFacts, note: string): MomentResult => ({
+const withNote = (facts: MomentResult, note: string): MomentResult => ({
   ...facts,
   notes: [note, ...(facts.notes ?? [])],
 });
 
-const countChanges = ({ newerChanges }: MomentFacts): string =>
+const countChanges = ({ newerChanges }: MomentResult): string =>
   newerChanges === 1 ? '1 later change is' : `${newerChanges} later changes are`;
 
 /** Looks for one moment in several histories, the newest first, and remembers what each has instead. */
